@@ -49,6 +49,19 @@ public sealed class HistoryTests
     }
 
     [Fact]
+    public void Snapshot_that_a_restored_primary_has_lost_is_no_undo_point()
+    {
+        var watch = new RolloutWatch();
+        watch.Reported(At(9));
+        watch.Read(10, Templates("old"), prepared: null);
+        watch.Reported(At(2));
+        watch.Read(11, Templates("old"), prepared: null);
+        watch.Read(15, Templates("new"), prepared: null);
+
+        Assert.Equal(At(2), Assert.Single(watch.Complete(Fresh)!.UndoPoints).Snapshot);
+    }
+
+    [Fact]
     public void Prepared_snapshot_becomes_the_undo_point_under_a_new_leader()
     {
         StandbyRecord record = Fresh with { Prepared = new(At(2), "old", 12) };

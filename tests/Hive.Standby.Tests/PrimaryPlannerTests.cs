@@ -159,6 +159,25 @@ public sealed class PrimaryPlannerTests
         Assert.Equal(primary, Plan(Volume(Well with { Protected = new(At(5), Well.Epoch) }, null, Copy(newest)))[0].Primary);
 
     [Fact]
+    public void Offer_under_a_restored_record_promises_no_moment()
+    {
+        StandbyProblem problem = Plan(Volume(Well with { IsUnconfirmed = true }, null, Copy(5)))[0].Problem!;
+
+        Assert.Equal(("b", null), (problem.Offer, problem.Moment));
+        Assert.Contains("also lacks earlier writes", problem.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Primary_that_went_back_is_offered_if_its_pods_cannot_move()
+    {
+        StandbyRecord record = Well with { Setback = new(At(1)), Change = new(StandbyChangeKind.Move) };
+        NodeStanding[] nodes = [new("a") { MayWrite = true }, new("b") { Suits = true, IsOpen = true }];
+        var group = new VolumeGroup([Volume(record, Serving(1), Copy(5))], nodes, Now, Now) { Obstacle = "the pod p has no controller" };
+
+        Assert.Equal("a", PrimaryPlanner.Plan(group)![0].Problem!.Offer);
+    }
+
+    [Fact]
     public void Consent_ends_if_the_accepted_copy_goes_back()
     {
         StandbyRecord record = Well with { HasCopy = false };

@@ -80,7 +80,8 @@ internal static class FailoverRules
         return shared.Contains(null) ? null : shared.Min(snapshot => snapshot!.Taken.UnixSeconds);
     }
 
-    private static bool CanPrimaryGoOn(VolumeGroup group) =>
+    /// <summary>True if the primary went back, and has files that a user could accept.</summary>
+    public static bool CanPrimaryGoOn(VolumeGroup group) =>
         group.HasSetback && group.Volumes.All(volume => volume.LastPrimaryReport is { IsServing: true } or { HasFolder: true });
 
     /// <summary>Snapshots of different moments need the consent of a user.</summary>

@@ -143,8 +143,9 @@ internal static class HistoryRules
         bool isDue = volume.Watch.NotedAt is not { } noted || group.Now - noted > StandbyLimits.LateAfterSeconds;
         if (!isDue) return null;
 
-        SnapshotPlace? reached = volume.PrimaryTip is { } tip && tip.Snapshot.Epoch == record.Epoch ? tip : record.Reached;
-        StandbyRecord next = record with { Reached = reached, Protected = volume.Watch.Protected };
+        SnapshotPlace? tip = volume.PrimaryTip;
+        bool isPresent = tip?.Snapshot.Epoch == record.Epoch && !volume.History.IsForked(tip);
+        StandbyRecord next = record with { Reached = isPresent ? tip : record.Reached, Protected = volume.Watch.Protected };
         return next == record ? null : next;
     }
 

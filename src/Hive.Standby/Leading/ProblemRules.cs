@@ -42,7 +42,10 @@ internal static class ProblemRules
             { IsLost: true } => $"{record.Primary} has lost its data",
             _ => $"{record.Primary} is silent",
         };
-        string? offer = group.Obstacle is null ? FailoverRules.FindOffer(volume, group) : null;
+        string? offer = FailoverRules.FindOffer(volume, group);
+
+        // Pods that cannot move may still go on where they are.
+        if (group.Obstacle is not null) offer = FailoverRules.CanPrimaryGoOn(group) ? record.Primary : null;
         return Outage(group, $"{cause}, and the failover waits, because {obstacle}", offer);
     }
 

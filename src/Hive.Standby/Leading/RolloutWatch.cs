@@ -42,7 +42,13 @@ public sealed class RolloutWatch
     }
 
     /// <param name="newest">The primary's newest snapshot. Null if the primary has not answered.</param>
-    public void Reported(SnapshotId? newest) => _reported = newest;
+    public void Reported(SnapshotId? newest)
+    {
+        _reported = newest;
+
+        // A primary that went back no longer has that snapshot.
+        if (newest is not null && _certain?.Order.CompareTo(newest.Order) > 0) _certain = null;
+    }
 
     /// <summary>Adds a missing undo point to the record, and removes a used preparation. Returns null for no change.</summary>
     public StandbyRecord? Complete(StandbyRecord record)

@@ -17,6 +17,10 @@ internal sealed class SimReplicaHost(SimDrone drone, SimProcess process, PodsWor
 
     private SimImages Images => drone.Disk.Claims.Images;
 
+    /// <summary>With this mutant, a former primary acts on its stored order.</summary>
+    private bool StampsOldCopy => world.Plan.Mutant == Mutant.OldCopyGetsNewStamp
+        && world.Witness.View.All<PersistentVolume>().All(volume => LocalStorage.NodeOf(volume.Value) != drone.Name);
+
     public IEnumerable<string> Names() => [.. Images.ByFolder.Keys];
 
     public IReplicaStore Open(string name)
@@ -25,7 +29,7 @@ internal sealed class SimReplicaHost(SimDrone drone, SimProcess process, PodsWor
         SimImage image = Images.ByFolder[name];
         long? resumedMount = image.IsResumed ? image.Mount : null;
         if (image.IsResumed) Remind(image.Order);
-        else if (world.Plan.Mutant == Mutant.OldCopyGetsNewStamp && image.Order is { } stored) Remind(stored with { AdmitsMounts = false });
+        else if (StampsOldCopy && image.Order is { } stored) Remind(stored with { AdmitsMounts = false });
         image.IsResumed = false;
         return new SimReplicaStore(name, drone, this, world) { ResumedMount = resumedMount };
     }

@@ -103,7 +103,7 @@ internal sealed class SimReplicaStore(string folder, SimDrone drone, SimReplicaH
     public long DrawMountId()
     {
         long id = ResumedMount ?? host.DrawMountId();
-        if (drone.Process!.Session.Grants > 0) ResumedMount = null;
+        if (drone.Process?.Session.Grants > 0) ResumedMount = null;
         _image.Mount = id;
         return id;
     }

@@ -26,6 +26,7 @@ internal sealed class StandbyNemesis(PodsWorld world, SimRandom random)
 
     private readonly List<Backup> _backups = [];
     private readonly List<Action> _repairs = [];
+    private bool _isCalm;
 
     public int Strikes { get; private set; }
 
@@ -43,8 +44,10 @@ internal sealed class StandbyNemesis(PodsWorld world, SimRandom random)
         (Faults.LostImages, LoseDisk),
         (Faults.OldRecords, _ => RestoreSomehow()),
         (Faults.OldImages, RestoreOneMachine),
-        (Faults.OldImages, RestoreInOutage),
-        (Faults.OldImages, _ => RestoreStandbyWithoutPrimary()),
+        (Faults.OldImages, drone => RestoreInOutage(drone, random.Pick(_backups))),
+        (Faults.OldImages, _ => AfterCalm(RestoreStandbyWithoutPrimary)),
+        (Faults.OldImages, _ => AfterCalm(RestoreStandbyWithoutPrimary)),
+        (Faults.OldImages, _ => AfterCalm(backup => RestoreInOutage(Holders()[0], backup))),
         (Faults.OldImages, _ => RestoreSeveralMachines()),
     ];
 
@@ -73,7 +76,7 @@ internal sealed class StandbyNemesis(PodsWorld world, SimRandom random)
     {
         Stored<PersistentVolume>[] volumes = [.. world.Witness.View.All<PersistentVolume>()];
         var possible = AllStrikes.Where(one => world.Has(one.Fault)).ToArray();
-        if (volumes.Length == 0 || possible.Length == 0) return;
+        if (_isCalm || volumes.Length == 0 || possible.Length == 0) return;
         if (_backups.Count == 0) BackUp();
 
         StandbyRecord record = StandbyStorage.RecordOf(volumes[0].Value)!;
@@ -126,6 +129,20 @@ internal sealed class StandbyNemesis(PodsWorld world, SimRandom random)
         });
     }
 
+    /// <summary>Lets the database write for about as long as its class may lose, and then strikes with the copies from before.</summary>
+    private void AfterCalm(Action<Backup> strike)
+    {
+        BackUp();
+        Backup backup = _backups[^1];
+        int limit = StandbyStorage.RecordOf(backup.Volumes[0].Value)!.MaxLossSeconds;
+        _isCalm = true;
+        world.Timeline.After(TimeSpan.FromSeconds(limit + random.Between(0, 15)), () =>
+        {
+            _isCalm = false;
+            if (!world.IsHealed) strike(backup);
+        });
+    }
+
     private void RestoreOneMachine(SimDrone drone)
     {
         Backup backup = random.Pick(_backups);
@@ -140,9 +157,9 @@ internal sealed class StandbyNemesis(PodsWorld world, SimRandom random)
     }
 
     /// <summary>Primary and standby lose their power, and one of them returns with an older disk.</summary>
-    private void RestoreInOutage(SimDrone restored)
+    private void RestoreInOutage(SimDrone restored, Backup backup)
     {
-        random.Pick(_backups).CopyOf(restored)?.Restore();
+        backup.CopyOf(restored)?.Restore();
         foreach (SimDrone drone in Holders().Union([restored]))
         {
             drone.PowerOff();
@@ -151,12 +168,12 @@ internal sealed class StandbyNemesis(PodsWorld world, SimRandom random)
     }
 
     /// <summary>The standby returns with an older disk, and the primary stays off until a failover could be over.</summary>
-    private void RestoreStandbyWithoutPrimary()
+    private void RestoreStandbyWithoutPrimary(Backup backup)
     {
         CutPowerOfPrimary();
         foreach (SimDrone standby in Holders().Where(drone => !drone.IsOff))
         {
-            random.Pick(_backups).CopyOf(standby)?.Restore();
+            backup.CopyOf(standby)?.Restore();
             world.Timeline.After(random.Between(TimeSpan.Zero, RestoreTakes), standby.Start);
         }
     }
@@ -174,10 +191,12 @@ internal sealed class StandbyNemesis(PodsWorld world, SimRandom random)
         if (random.OneIn(2)) Restore(common.Volumes, isAnnounced: false);
     }
 
+    /// <summary>The machines of the primary and the standby, in this order.</summary>
     private SimDrone[] Holders()
     {
         StandbyRecord record = StandbyStorage.RecordOf(world.Witness.View.All<PersistentVolume>().First().Value)!;
-        return [.. world.Drones.Where(drone => drone.Name == record.Primary || drone.Name == record.Standby)];
+        string?[] nodes = [record.Primary, record.Standby];
+        return [.. nodes.SelectMany(node => world.Drones.Where(drone => drone.Name == node))];
     }
 
     /// <summary>Half of the machines return before a failover can begin.</summary>

@@ -97,7 +97,8 @@ internal sealed class StandbyRun : IRun
         Faults faults = plan.Faults | own;
 
         // Among many faults, a database seldom has a current standby that a restore could harm.
-        if (random.OneIn(2)) faults = (faults & FaultsBesideRestores(random)) | Faults.OldImages | Faults.LongOutage;
+        bool isAboutRestores = random.OneIn(2);
+        if (isAboutRestores) faults = (faults & FaultsBesideRestores(random)) | Faults.OldImages | Faults.LongOutage;
         return plan with
         {
             HasStandby = true,
@@ -106,7 +107,7 @@ internal sealed class StandbyRun : IRun
             Faults = faults & ~options.Without,
             Length = options.Length ?? length,
             BetweenFaults = TimeSpan.FromSeconds(random.Between(3, 30)),
-            Think = TimeSpan.FromSeconds(random.Between(4, 20)),
+            Think = TimeSpan.FromSeconds(random.Between(4, isAboutRestores ? 60 : 20)),
         };
     }
 
@@ -132,6 +133,13 @@ internal sealed class StandbyRun : IRun
 
     private void CheckRollout()
     {
+        foreach ((PersistentVolume volume, StandbyRecord record) in _owner.Volumes.Zip(_owner.Records))
+        {
+            // An idle database may have resumed on older files, and has not used them since.
+            string folder = LocalStorage.FolderOf(volume)!;
+            SimDrone primary = _world.Names.HolderOf(record.Primary)!;
+            Checker.Uses(primary, folder, primary.Disk.Claims.Images.LinkedFiles(folder)!.Writes);
+        }
         Dictionary<string, BigInteger> before = _owner.Volumes
             .Select(volume => LocalStorage.FolderOf(volume)!)
             .ToDictionary(folder => folder, folder => Checker.LedgerOf(folder).Seen);

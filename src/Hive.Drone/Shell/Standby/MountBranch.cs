@@ -10,6 +10,7 @@ internal sealed class MountBranch(IReplicaStore store, ReplicaSite site)
 {
     private readonly Lock _gate = new();
     private (long Id, long Session)? _drawn;
+    private long? _held;
 
     /// <summary>Changes with each session, because a machine that resumes with its memory mounts nothing.</summary>
     public long Id
@@ -23,6 +24,26 @@ internal sealed class MountBranch(IReplicaStore store, ReplicaSite site)
                 return _drawn.Value.Id;
             }
         }
+    }
+
+    /// <summary>Stays the same during a snapshot, because the leader ends a branch at the last snapshot of a report.</summary>
+    public long ReportedId
+    {
+        get
+        {
+            lock (_gate) return _held ?? Id;
+        }
+    }
+
+    /// <summary>Call this before deciding on a snapshot, and <see cref="Release"/> when the report lists that snapshot.</summary>
+    public void Hold()
+    {
+        lock (_gate) _held = Id;
+    }
+
+    public void Release()
+    {
+        lock (_gate) _held = null;
     }
 
     public void Renew()

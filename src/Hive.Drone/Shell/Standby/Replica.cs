@@ -19,6 +19,8 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
 
     public IReplicaStore Store => store;
 
+    public MountBranch Mount => _mount;
+
     /// <summary>The order of the last round. It is not stored if the disk has refused that.</summary>
     public ReplicaOrder Order { get => field ?? throw Invariant.Fail("no round has begun"); private set; }
 
@@ -27,9 +29,11 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
     {
         get
         {
+            // The mount is read first, so that the report lists all snapshots of the mounts before it.
+            long mount = _mount.ReportedId;
             (ReplicaReport? report, ReplicaSender? sender) = (_report, _sender);
             if (report?.Record is not { } record) return report;
-            if (record.Primary == site.Node) report = report with { Mount = _mount.Id };
+            if (record.Primary == site.Node) report = report with { Mount = mount };
             bool isWell = report is { IsBroken: false, Problem: null };
             if (sender?.Serves(record) != true) return report with { IsIdle = isWell && IsPassive(record, report) };
 

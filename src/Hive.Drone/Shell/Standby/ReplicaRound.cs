@@ -71,6 +71,19 @@ internal sealed class ReplicaRound(IReadOnlyList<(Replica Replica, ReplicaOrder 
 
     private async Task<Replica[]> SaveAsync(CancellationToken cancellation)
     {
+        foreach (Replica replica in _replicas) replica.Mount.Hold();
+        try
+        {
+            return await SaveAdmittedAsync(cancellation);
+        }
+        finally
+        {
+            foreach (Replica replica in _replicas) replica.Mount.Release();
+        }
+    }
+
+    private async Task<Replica[]> SaveAdmittedAsync(CancellationToken cancellation)
+    {
         Replica[] primaries = [.. _replicas.Where(replica => replica.CanProtect)];
         if (primaries.Length == 0 || AreSaved(primaries)) return primaries;
 

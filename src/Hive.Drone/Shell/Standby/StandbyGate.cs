@@ -73,7 +73,7 @@ internal sealed class StandbyGate(StandbyVolumes volumes, IClaimFolders folders,
         if (StandbyStorage.RecordOf(volume) is not { IsSettled: true } record || record.Primary != node) return false;
         ReplicaWorker? worker = volumes.Find(LocalStorage.FolderOf(volume)!);
         bool doesLeaderAdmit = worker?.Order is { IsRemembered: false } order ? order.AdmitsMounts : record.Branches.Count > 0;
-        return doesLeaderAdmit && !(worker?.Replica.Report?.Mount is { } mount && record.Admits(mount));
+        return doesLeaderAdmit && (worker is null || !record.Admits(worker.Replica.Mount.Id));
     }
 
     private async Task<PersistentVolume> ReadAsync(string name, CancellationToken cancellation) =>
