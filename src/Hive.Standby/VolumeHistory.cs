@@ -82,8 +82,8 @@ public sealed class VolumeHistory
         bool isOwn = _branches.Any(branch => branch.Node == node && branch.Epoch == snapshot.Epoch);
 
         // A failover to this node has chosen an earlier moment, which the partners have too, and has named the loss.
-        bool wasPassedOver = _branches.Any(branch => branch.Node == node && branch.Base?.Snapshot.Epoch <= snapshot.Epoch
-            && snapshot.Epoch < branch.Epoch);
+        bool wasPassedOver = _branches.Any(branch => branch.Node == node && snapshot.Epoch < branch.Epoch
+            && branch.Base?.Snapshot.Order.CompareTo(snapshot.Order) < 0);
         bool isUndone = _branches.Any(branch => branch.Undone is { } undone && !Lacks(undone, place));
         return !isOwn && !wasPassedOver && !isUndone;
     }

@@ -97,6 +97,20 @@ public sealed class HistoryTests
         Assert.Equal([At(3), At(4), At(5), At(19)], Prune(Fresh with { Partners = ["log"] }, state));
     }
 
+    [Fact]
+    public void Base_of_an_abandoned_epoch_is_a_stray_on_its_restored_primary()
+    {
+        const long Mount = StandbyLimits.LeastMountId;
+        VolumeBranch[] branches =
+        [
+            new(Mount, Fresh.Epoch, "a"), new(9, 9, "b", new(At(10), Mount)), new(20, 20, "a", new(At(7), Mount)),
+        ];
+        var history = new VolumeHistory(Fresh with { Epoch = 20, Branches = branches });
+
+        Assert.True(history.IsStray("b", At(10), Mount));
+        Assert.False(history.IsStray("b", At(7), Mount));
+    }
+
     private static TemplateSet Templates(string only) => new(new HashSet<string> { only }, only);
 
     private static SnapshotId At(int seconds) => new(Fresh.Epoch, seconds, seconds);
