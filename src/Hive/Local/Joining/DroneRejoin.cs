@@ -5,6 +5,7 @@ using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Hosting;
+using Hive.Objects.Contracts;
 using Hive.Platform.Certificates;
 using Hive.Primitives;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -28,7 +29,12 @@ internal static class DroneRejoin
         string file = place.CurrentFile();
         ClusterFile cluster = ClusterOption.Load(file);
         CertificateFolder folder = ClusterCertificates.FolderOf(cluster);
-        if (cluster.Drones is not [var self] || folder.HasAuthority) return;
+        if (cluster.Drones is not [var self]) return;
+        if (folder.HasAuthority)
+        {
+            await ReplaceVoidCertificateAsync(place, cluster, self, find, cancellation);
+            return;
+        }
         string? unusable = folder.AuthorityProblem() ?? folder.Problem(self.Name);
         var address = IPEndPoint.Parse(self.Listen);
         bool hasMoved = ListenAddresses.Try(address) == System.Net.Sockets.SocketError.AddressNotAvailable;
@@ -51,6 +57,18 @@ internal static class DroneRejoin
             // The drone also serves its pods while the queens are away.
             await Console.Error.WriteLineAsync($"{self.Name} keeps its certificate: {refused.Message}");
         }
+    }
+
+    /// <summary>A machine with the authority's key renews its certificates itself, but cannot see that a removal has voided one.</summary>
+    private static async Task ReplaceVoidCertificateAsync(
+        JoinPlace place, ClusterFile cluster, DroneEntry self, Func<Task<JoinTarget>> find, CancellationToken cancellation)
+    {
+        CertificateFolder folder = ClusterCertificates.FolderOf(cluster);
+        if ((folder.AuthorityProblem() ?? folder.Problem(self.Name)) is not null) return;
+        string? refusal = await AskAsync(cluster, self, cancellation);
+        if (refusal?.Contains(MessageParts.NodeRemoved, StringComparison.Ordinal) != true) return;
+        await DroneJoin.FetchCertificateAsync(await find(), place with { Name = self.Name }, cancellation);
+        await Console.Error.WriteLineAsync($"{self.Name} was removed, and has a new certificate. Its volumes stay.");
     }
 
     /// <summary>Null if a queen of the cluster file accepts the certificate.</summary>
