@@ -26,8 +26,8 @@ internal sealed class ClaimFence
     private bool HasPassed(string node, Time since, long seconds, Stamp now)
     {
         var first = (Since: since, SeenAt: now.Log);
-        var seen = _silent.AddOrUpdate(node, first, (_, known) => known.Since == since ? known : first);
-        double watched = (now.Log - seen.SeenAt).TotalSeconds;
+        (_, LogTime seenAt) = _silent.AddOrUpdate(node, first, (_, known) => known.Since == since ? known : first);
+        double watched = (now.Log - seenAt).TotalSeconds;
         long byStamp = new DateTimeOffset(now.Wall.Ticks, TimeSpan.Zero).ToUnixTimeSeconds() - since.UnixSeconds;
         return watched > seconds || (byStamp > seconds && watched > FenceRule.KillBudgetSeconds);
     }

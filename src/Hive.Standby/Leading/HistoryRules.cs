@@ -99,7 +99,8 @@ internal static class HistoryRules
     /// <summary>A user has accepted the copies that went back. Newer snapshots of other nodes become forks.</summary>
     private static StandbyRecord[]? GoOn(VolumeGroup group)
     {
-        bool HasNewMount(VolumeStanding volume) => volume.CurrentPrimaryReport?.Mount is { } mount && !volume.History.Lists(mount);
+        static bool HasNewMount(VolumeStanding volume) =>
+            volume.CurrentPrimaryReport?.Mount is { } mount && !volume.History.Lists(mount);
 
         if (!group.Volumes.All(volume => volume.Record.Setback is null || HasNewMount(volume))) return null;
         if (!FailoverRules.IsLossAccepted(group)) return group.Each(volume => volume.Record.WithoutConsent());

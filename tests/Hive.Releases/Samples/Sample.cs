@@ -64,7 +64,8 @@ internal static class Sample
         await File.WriteAllBytesAsync(tar, Decompressed.GetOrAdd(name, Decompress));
         (await Tool.RunAsync("tar", ["-xf", tar, "--no-same-owner", "-C", cluster.Folder])).Must();
         // The work folders of overlays have no rights at all, so only root could delete them.
-        if (!Environment.IsPrivilegedProcess) (await Tool.RunAsync("chmod", ["-R", "u+rwX", Path.Combine(cluster.Folder, Drone)])).Must();
+        string[] drones = Directory.GetDirectories(cluster.Folder, "drone-*");
+        if (!Environment.IsPrivilegedProcess) (await Tool.RunAsync("chmod", ["-R", "u+rwX", .. drones])).Must();
         RedirectLinks(Path.Combine(cluster.Folder, Drone));
         return JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(cluster.Folder, AnswersFile)))!;
     }

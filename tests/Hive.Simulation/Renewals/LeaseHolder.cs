@@ -18,7 +18,6 @@ internal sealed class LeaseHolder(Timeline timeline, SimRandom random, Cluster c
     /// <summary>The time from a deadline until the lease is gone, in a cluster without faults.</summary>
     private static readonly TimeSpan Lateness = TimeSpan.FromMilliseconds(500);
 
-    private readonly TimeSpan _life = TimeSpan.FromSeconds(seconds);
     private Held? _held;
     private LogIndex _seen;
     private TimeSpan _nextCall;
@@ -29,7 +28,7 @@ internal sealed class LeaseHolder(Timeline timeline, SimRandom random, Cluster c
     /// <summary>The client sends nothing until then.</summary>
     public TimeSpan SilentUntil { get; set; }
 
-    public TimeSpan Life => _life;
+    public TimeSpan Life { get; } = TimeSpan.FromSeconds(seconds);
 
     public bool HasRenewedLease => _held is { IsRenewed: true };
 
@@ -53,17 +52,17 @@ internal sealed class LeaseHolder(Timeline timeline, SimRandom random, Cluster c
     {
         SilentUntil = TimeSpan.MaxValue;
         Held held = _held ?? throw Invariant.Fail("the client has no lease");
-        timeline.After(_life / 2, () =>
+        timeline.After(Life / 2, () =>
         {
             foreach (SimMember member in cluster.Members.Where(member => member.IsUp)) AskTimeLeft(member, held, isExact: true);
         });
-        timeline.After(_life + Lateness, () => Violation.Unless(_held is null, "silent-lease-ends", () => $"{held.Lease} at {Now}"));
-        return _life + (2 * Lateness);
+        timeline.After(Life + Lateness, () => Violation.Unless(_held is null, "silent-lease-ends", () => $"{held.Lease} at {Now}"));
+        return Life + (2 * Lateness);
     }
 
     private void Call()
     {
-        _nextCall = Now + (_life / CallsPerLife);
+        _nextCall = Now + (Life / CallsPerLife);
         SimMember[] running = [.. cluster.Members.Where(member => member.IsUp)];
         if (running.Length == 0) return;
         if (_held is not { } held)
@@ -77,7 +76,7 @@ internal sealed class LeaseHolder(Timeline timeline, SimRandom random, Cluster c
 
     private void Grant(SimMember member)
     {
-        var held = new Held(new LeaseId((long)(random.Next() >> 2) + 1)) { PromisedUntil = Now + _life };
+        var held = new Held(new LeaseId((long)(random.Next() >> 2) + 1)) { PromisedUntil = Now + Life };
         bool opensSessions = member.Core!.Level >= ClientSession.Level && mutant != Mutant.LeasesAreRenewedByLog;
         member.Propose(LeaseGranting.Command(opensSessions, held.Lease, seconds), answer =>
         {
@@ -89,7 +88,7 @@ internal sealed class LeaseHolder(Timeline timeline, SimRandom random, Cluster c
 
     private void Renew(SimMember member, Held held)
     {
-        TimeSpan until = Now + _life;
+        TimeSpan until = Now + Life;
         member.Ask(number => new QueenInput.Renew(number, held.Lease), answer =>
         {
             if (answer.Code != QueenCode.Ok) return;

@@ -14,7 +14,6 @@ public sealed class HistoryWitness(HistoryMark stored, Func<HistoryMark, bool> w
     private readonly Lock _fileGate = new();
     private CancellationTokenSource _superseded = new();
     private HistoryMark _mark = stored;
-    private HistoryMark _stored = stored;
     private bool _isForked;
 
     public HistoryMark Mark
@@ -30,9 +29,14 @@ public sealed class HistoryWitness(HistoryMark stored, Func<HistoryMark, bool> w
     {
         get
         {
-            lock (_gate) return _stored;
+            lock (_gate) return field;
         }
-    }
+
+        private set
+        {
+            lock (_gate) field = value;
+        }
+    } = stored;
 
     /// <summary>The mark that a queen has found to be lost. Null if there is nothing to report.</summary>
     public HistoryMark? Fork
@@ -103,7 +107,7 @@ public sealed class HistoryWitness(HistoryMark stored, Func<HistoryMark, bool> w
         {
             HistoryMark mark = Mark;
             if (mark == Stored || !write(mark)) return;
-            lock (_gate) _stored = mark;
+            Stored = mark;
         }
     }
 
