@@ -84,7 +84,7 @@ internal sealed class ApiComposition : IAsyncDisposable
     public void Start() => _loops = Options.Loops.Start(
     [
         .. _server.Loops(),
-        Queen.WhileLeading("history-branch", new BranchKeeper(Queen, Storage, Store).LeadAsync),
+        Queen.InEachLeadership("history-branch", new BranchKeeper(Queen, Storage, Store).LeadAsync),
         Queen.WhileLeading("tasks", new TaskDispatcher(Queen, Storage, _server.Dialer, Limits, Time, _server.Log).LeadAsync),
         Queen.WhileLeading("absent-drones", new AbsenceWatch(Queen, Storage, Store, AbsenceWatch.AnswersAsync, Time).LeadAsync),
         new("signing-requests", new CertificateIssuer(Queen, Storage, _server.Writer, Options.Signer, Time).RunAsync),

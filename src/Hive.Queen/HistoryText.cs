@@ -19,7 +19,8 @@ internal static class HistoryText
             ? $"the recovery or restore of {Show(epoch.Began)} has left {name} out"
             : $"{name} was removed by queens that went back in time";
         return $"{cause}. It stops, and keeps its data, which may have writes that the cluster lacks. {Rejoin}. "
-            + $"To continue the cluster from this data instead, stop the other queens, and run `hive recover --name {name}` here";
+            + "To continue the cluster from this data instead, stop the other queens, and run "
+            + $"{ShellCommand.Cite($"hive recover --name {name}")} here";
     }
 
     public static string Describe(RefusedPeer peer, ImmutableArray<QueenMember> members)

@@ -8,17 +8,22 @@ public static class LeaderLoop
 {
     /// <param name="lead">Runs once in each term that this queen leads, and is cancelled when the term is lost.
     /// Its writes must carry the term; see <see cref="InTerm"/>.</param>
-    public static BackgroundLoop WhileLeading(this IQueen queen, string name, Func<Term, LoopRun, Task> lead) => new(name, async run =>
-    {
-        while (await WaitAsync(queen, run) is { } scope)
+    public static BackgroundLoop WhileLeading(this IQueen queen, string name, Func<Term, LoopRun, Task> lead) =>
+        queen.InEachLeadership(name, (scope, run) => lead(scope.Term, run));
+
+    /// <summary>Like <see cref="WhileLeading"/>, for a loop that also needs the revision at which its term began.</summary>
+    public static BackgroundLoop InEachLeadership(this IQueen queen, string name, Func<LeadershipScope, LoopRun, Task> lead) =>
+        new(name, async run =>
         {
-            await run.UntilAsync(async leading =>
+            while (await WaitAsync(queen, run) is { } scope)
             {
-                await lead(scope.Term, leading);
-                await leading.PauseAsync(Timeout.InfiniteTimeSpan);
-            }, scope.Lost);
-        }
-    });
+                await run.UntilAsync(async leading =>
+                {
+                    await lead(scope, leading);
+                    await leading.PauseAsync(Timeout.InfiniteTimeSpan);
+                }, scope.Lost);
+            }
+        });
 
     /// <summary>
     /// Makes the store refuse the command in any other term, with <see cref="StoreError.GuardFailed"/>.

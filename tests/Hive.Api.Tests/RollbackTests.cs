@@ -119,7 +119,8 @@ public sealed class RollbackTests : IAsyncLifetime
     public async Task Deleted_volume_stops_expiring_in_a_new_epoch_but_not_in_a_new_term(long epoch, HttpStatusCode record)
     {
         LocalQueen queen = _api.Queen;
-        (queen.Epoch, queen.TermOfLog) = (new ClusterEpoch(epoch), LocalQueen.Term.Next);
+        queen.Epoch = new ClusterEpoch(epoch);
+        queen.KnownTerm = queen.TermOfLog = LocalQueen.Term.Next;
         await AddDeletedVolumeAsync();
         var limits = new ApiLimits();
         var keeper = new BranchKeeper(queen, new ObjectStorage(queen, limits), new StoreClient(queen, limits, TimeProvider.System));

@@ -15,11 +15,9 @@ internal sealed class BranchKeeper(IQueen queen, ObjectStorage storage, StoreCli
     public static bool IsInUse(IQueen queen) => queen.Status.ReachedLevel >= FormatLevel.Histories;
 
     /// <summary>Returns when the term has its branch.</summary>
-    public async Task LeadAsync(Term term, LoopRun run)
+    public async Task LeadAsync(LeadershipScope scope, LoopRun run)
     {
-        LeadershipScope scope = await queen.WaitForLeadershipAsync(run.Cancellation);
-        if (scope.Term != term) return;
-        while (!await TryBeginAsync(term, scope.FirstOfTerm, run.Cancellation)) await run.PauseAsync(RetryAfter);
+        while (!await TryBeginAsync(scope.Term, scope.FirstOfTerm, run.Cancellation)) await run.PauseAsync(RetryAfter);
     }
 
     /// <summary>Returns false if the caller must try again.</summary>

@@ -23,6 +23,9 @@ public sealed class LocalQueen : IQueen
     /// <summary>The term of the next entries. A later one than <see cref="Term"/> means that this queen has missed an election.</summary>
     public Term TermOfLog { get; set; } = Term;
 
+    /// <summary>The term in this queen's status.</summary>
+    public Term KnownTerm { get; set; } = Term;
+
     public StallAlarm Alarm { get; } = new();
 
     public bool IsBehindLastRun { get; set; }
@@ -62,7 +65,7 @@ public sealed class LocalQueen : IQueen
     public FormatLevel Level { get; set; } = FormatTable.Newest;
 
     public QueenStatus Status => new(
-        new MemberId(1), new ClusterId(7), Fault is QueenCode.NoLeader ? MemberId.None : new MemberId(1), Term, new LogIndex(_index),
+        new MemberId(1), new ClusterId(7), Fault is QueenCode.NoLeader ? MemberId.None : new MemberId(1), KnownTerm, new LogIndex(_index),
         new LogIndex(_index), Store.Revision,
         false, 0, [new QueenMember(new MemberId(1), "q1", [], [], false)], [])
     { Space = Space, Level = Level, ReachedLevel = Level, Epoch = Epoch };

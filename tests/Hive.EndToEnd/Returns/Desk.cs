@@ -7,11 +7,9 @@ namespace Hive.EndToEnd.Returns;
 /// <summary>The machine on which the owner types. Its own client profile and its own queen answer all questions.</summary>
 internal sealed class Desk(Rack rack, Action<string> say, CancellationToken cancellation)
 {
-    private Machine? _machine;
-
     public Rack Rack => rack;
 
-    public Machine Machine { get => _machine ?? rack.Machines[0]; set => _machine = value; }
+    public Machine Machine { get => field ?? rack.Machines[0]; set; }
 
     /// <summary>Runs <c>hive</c> with words as a shell reads them.</summary>
     public Task<ToolResult> TypeAsync(string words) => TypeAsync(Machine, words);
