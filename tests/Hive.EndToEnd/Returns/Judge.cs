@@ -159,7 +159,10 @@ internal sealed partial class Judge(Stage stage, Action<string> say)
                 "volumeMounts": [{"name": "data", "mountPath": "/data"}]}]} }
             """);
         await Desk.UntilAsync(async () =>
-            await Desk.GetAsync($"{Stage.Pods}/reader") is { } pod && PodState.Of(pod).HasEnded ? null : "the reader has not ended");
+        {
+            JsonNode? status = (await Desk.GetAsync($"{Stage.Pods}/reader"))?["status"];
+            return $"{status?["phase"]}" == "Succeeded" ? null : $"the reader has not read the kept files: {status}";
+        });
         string rows = (await stage.Rack.View.AskAsync(Desk.Machine.Number, $"{Stage.Pods}/reader/log")).Text;
         Assert.All(orders, visit => Assert.Contains($"number = \"{visit.Order}\"", rows, StringComparison.Ordinal));
         await Desk.DeleteAsync($"{Stage.Pods}/reader");
