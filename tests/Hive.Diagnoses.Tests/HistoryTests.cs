@@ -1,3 +1,5 @@
+using Hive.Objects;
+using Hive.Primitives;
 using Xunit;
 
 namespace Hive.Diagnoses.Tests;
