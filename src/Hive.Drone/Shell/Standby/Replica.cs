@@ -7,7 +7,6 @@ namespace Hive.Drone.Shell;
 /// <summary>Carries out the decisions of <see cref="ReplicaPlanner"/> for one volume. The caller runs one method at a time.</summary>
 internal sealed class Replica(IReplicaStore store, ReplicaSite site)
 {
-    private readonly MountBranch _mount = new(store, site);
     private volatile ReplicaReport? _report;
     private volatile ReplicaSender? _sender;
 
@@ -19,7 +18,7 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
 
     public IReplicaStore Store => store;
 
-    public MountBranch Mount => _mount;
+    public MountBranch Mount { get; } = new(store, site);
 
     /// <summary>The order of the last round. It is not stored if the disk has refused that.</summary>
     public ReplicaOrder Order { get => field ?? throw Invariant.Fail("no round has begun"); private set; }
@@ -30,7 +29,7 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
         get
         {
             // The mount is read first, so that the report lists all snapshots of the mounts before it.
-            long mount = _mount.ReportedId;
+            long mount = Mount.ReportedId;
             (ReplicaReport? report, ReplicaSender? sender) = (_report, _sender);
             if (report?.Record is not { } record) return report;
             if (record.Primary == site.Node) report = report with { Mount = mount };
@@ -56,7 +55,7 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
     private ReplicaPlanner Planner => new(site.Node, Order.Record);
 
     /// <summary>After a boot, the copy may have gone back, or another node may have taken over. A snapshot would stamp it as new.</summary>
-    private bool AwaitsLeader => Order.IsRemembered || (Order.AdmitsMounts && !Order.Record.Admits(_mount.Id));
+    private bool AwaitsLeader => Order.IsRemembered || (Order.AdmitsMounts && !Order.Record.Admits(Mount.Id));
 
     private bool IsDiskFull => site.Host.FreeBytes == 0;
 
@@ -67,7 +66,7 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
     {
         Order = order;
         _failure = null;
-        _mount.RenewIfEnded(order.Record);
+        Mount.RenewIfEnded(order.Record);
         if (_sender?.Serves(order.Record) == false) _sender = null;
         return ReportFailureAsync(TakeRoleAsync(cancellation), cancellation);
     }
@@ -215,7 +214,7 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
         DemandRoom();
         bool isWritable = await store.IsWritableAsync(cancellation);
         if (isWritable) return;
-        _mount.Renew();
+        Mount.Renew();
         await store.RemountAsync(site.IsHeld(store.Folder), cancellation);
     }
 }
