@@ -39,6 +39,27 @@ public sealed class ReplacedFileTests(ITestOutputHelper output)
         FateTable.MustCover([machine]);
     }
 
+    [Theory]
+    [InlineData(Mishap.Lost)]
+    [InlineData(Mishap.Older)]
+    [InlineData(Mishap.GivenUp)]
+    public async Task Pod_waits_for_a_new_push_if_no_node_has_its_image(Mishap mishap)
+    {
+        await using Rack rack = CreateRack();
+        await rack.FoundAsync(CancellationToken.None);
+        Machine machine = rack.Machines[0];
+        using var site = new VersionedSite(rack);
+        await site.ShipAsync();
+        string other = await MakeOtherFilesAsync(mishap, machine, site);
+        FateRow pushed = FateTable.Rows.Single(row => row.Paths.Contains("DRONE/pushed/"));
+
+        await machine.SufferAsync(Trouble.PowerOff, () => ReplaceAsync(machine, pushed, other));
+
+        await site.UntilPodSaysAsync("push it again");
+        await site.PushAsync();
+        await site.UntilServedAsync();
+    }
+
     /// <summary>No other machine knows what a local volume had.</summary>
     [Fact]
     public async Task Older_local_volume_is_served_as_it_is()

@@ -34,14 +34,29 @@ internal sealed class VersionedSite(Rack rack) : IDisposable
         int release = ++_built;
         string folder = CreateFolder("image");
         (await Tool.RunAsync("sh", ["-ec", MakeImage, $"{release}"], folder: folder)).Must();
-        await Wait.UntilAsync(FindNodeProblemAsync, CancellationToken.None);
-        (await rack.HiveAsync(["image", "push", Path.Combine(folder, "image.tar")], Tool.Timeout)).Must();
+        await PushAsync();
 
         if (_releases is [.., var last]) (await rack.KubectlAsync(null, "delete", $"pod/site-{last}", $"service/site-{last}")).Must();
         (await rack.KubectlAsync(Manifest(release), "apply", "--validate=false", "-f", "-")).Must();
         _releases.Add(release);
         await UntilServedAsync();
     }
+
+    /// <summary>Pushes the image that was built last.</summary>
+    public async Task PushAsync()
+    {
+        await Wait.UntilAsync(FindNodeProblemAsync, CancellationToken.None);
+        (await rack.HiveAsync(["image", "push", Path.Combine(CreateFolder("image"), "image.tar")], Tool.Timeout)).Must();
+    }
+
+    /// <summary>Waits until the status of the present pod has these words.</summary>
+    public Task UntilPodSaysAsync(string words) => Wait.UntilAsync(
+        async () =>
+        {
+            string status = $"{(await rack.View.GetAsync(1, $"/api/v1/namespaces/default/pods/site-{_releases[^1]}"))?["status"]}";
+            return status.Contains(words, StringComparison.Ordinal) ? null : $"the pod does not say \"{words}\": {status}";
+        },
+        CancellationToken.None);
 
     /// <summary>The machine or its volume went back to before these releases, whose numbers begin with 1.</summary>
     public void Forget(params int[] releases) => _releases.RemoveAll(releases.Contains);
