@@ -13,7 +13,12 @@ internal static partial class QueenCheck
     public static async Task CheckVerdictAsync(Stage stage, bool isDue)
     {
         ToolResult status = await stage.Desk.TypeAsync("status");
-        string verdict = stage.Queens.Count == 1 ? "The only queen works" : $"All {stage.Queens.Count} queens work";
+        string verdict = stage.Queens.Count switch
+        {
+            1 => "The only queen works",
+            2 => "Both queens work",
+            int count => $"All {count} queens work",
+        };
         bool isGiven = status.Output.Contains(verdict, StringComparison.Ordinal);
         Assert.True(isGiven || !isDue, $"`hive status` does not say \"{verdict}\": {status.All}");
         if (!isGiven) return;
