@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 namespace Hive.EndToEnd.Fates;
 
 /// <summary>
-/// Tries the cells whose right result is that nobody notices anything. A machine loses its power, the
+/// Tries the cells of the table of fates that are marked as harmless. A machine loses its power, the
 /// files of one row are changed, and the machine boots. It must then serve the present release, and take the next one.
 /// </summary>
 [Trait(TestRun.Length, TestRun.Minutes)]
