@@ -43,7 +43,8 @@ internal static partial class FateTable
     /// <summary>Fails if one of these machines has a path that the table lacks.</summary>
     public static void MustCover(IEnumerable<Machine> machines)
     {
-        IEnumerable<string> disks = machines.SelectMany(machine => (string[])[machine.Disk, machine.QueenDisk]);
+        static string[] DataFoldersOf(Machine machine) => machine.HasSystemd ? [machine.Disk] : [machine.Disk, machine.QueenDisk];
+        IEnumerable<string> disks = machines.SelectMany(DataFoldersOf);
         string[] unknown = [.. disks.SelectMany(FindUnknown).Distinct().Order(StringComparer.Ordinal)];
         Assert.True(unknown.Length == 0, $"give these paths a row in {Page}: {string.Join(", ", unknown)}");
     }

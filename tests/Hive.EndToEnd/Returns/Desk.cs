@@ -7,6 +7,8 @@ namespace Hive.EndToEnd.Returns;
 /// <summary>The machine on which the owner types. Its own client profile and its own queen answer all questions.</summary>
 internal sealed class Desk(Rack rack, Action<string> say, CancellationToken cancellation)
 {
+    private const string RootsPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
     public Rack Rack => rack;
 
     public Machine Machine { get => field ?? rack.Machines[0]; set; }
@@ -14,10 +16,13 @@ internal sealed class Desk(Rack rack, Action<string> say, CancellationToken canc
     /// <summary>Runs <c>hive</c> with words as a shell reads them.</summary>
     public Task<ToolResult> TypeAsync(string words) => TypeAsync(Machine, words);
 
-    public async Task<ToolResult> TypeAsync(Machine machine, string words)
+    public Task<ToolResult> TypeAsync(Machine machine, string words) => RunAsync(machine, $"hive {words}");
+
+    /// <summary>Runs a line in root's home folder, as after a login.</summary>
+    public async Task<ToolResult> RunAsync(Machine machine, string line)
     {
-        ToolResult result = await machine.RunAsync($"HIVE_PROFILE='{machine.Disk}/client.json' exec '{rack.Options.Program}' {words}");
-        say($"machine {machine.Number}: hive {words}: exit code {result.ExitCode}");
+        ToolResult result = await machine.RunAsync($"cd /root; exec env -i PATH={RootsPath} HOME=/root {line}");
+        say($"machine {machine.Number}: {line}: exit code {result.ExitCode}");
         return result;
     }
 

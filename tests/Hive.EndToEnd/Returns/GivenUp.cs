@@ -1,5 +1,6 @@
 using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Shop.Steps;
+using Hive.EndToEnd.World;
 
 namespace Hive.EndToEnd.Returns;
 
@@ -17,14 +18,16 @@ internal static class GivenUp
         TimeSpan cut = Period.Now;
         await Rack.SufferAsync(others, Trouble.PowerOff, async () =>
         {
-            string recover = $"recover --name queen-{survivor.Number} --cluster '{survivor.Disk}/cluster.json' --yes";
-            await survivor.SufferAsync(Trouble.QueenStopped, async () => (await stage.Desk.TypeAsync(recover)).Must());
+            string recover = $"recover --name queen-{survivor.Number} --cluster /etc/hive/cluster.json --yes";
+            (await stage.Desk.RunAsync(survivor, $"systemctl stop {Units.QueenOf(survivor)}")).Must();
+            (await stage.Desk.TypeAsync(recover)).Must();
+            (await stage.Desk.RunAsync(survivor, $"systemctl start {Units.QueenOf(survivor)}")).Must();
             stage.Queens.RemoveAll(others.Contains);
             await stage.WorkAsync([survivor]);
 
             foreach (int place in Enumerable.Range(Rack.Spare, newQueens))
             {
-                Machine machine = await stage.Rack.AddSpareAsync(place);
+                Machine machine = await stage.Rack.StartSpareAsync(place);
                 await Joins.AddMachineAsync(stage.Desk, machine, hasDrone: false);
                 stage.Queens.Add(machine);
             }
@@ -51,10 +54,10 @@ internal static class GivenUp
             stage.Queens.Remove(dead);
             await stage.WorkAsync(stage.Queens);
         });
-        await UntilRemovalIsKnownAsync(stage, dead);
+        await stage.Desk.UntilAsync(() => Task.FromResult(FindUnnoticedRemoval(stage, dead)));
 
         // Its files have the last orders. The manual's line for a drone that joined lets the owner fetch them.
-        await dead.SufferAsync(Trouble.DroneStopped, () => Joins.RunLineAsync(stage.Desk, dead, "", $"--name {dead.Node}"));
+        await Joins.RunLineAsync(stage.Desk, dead, "", $"--name {dead.Node}");
         return new Incident(cut)
         {
             GivenUp = [dead],
@@ -63,28 +66,28 @@ internal static class GivenUp
         };
     }
 
-    /// <summary>The commands of <c>docs/restored-machine.md</c> for a machine that was given up.</summary>
+    /// <summary>Runs the manual's lines for a machine that was given up, with the machine's own name and address.</summary>
     private static async Task AddAgainAsync(Stage stage, Machine[] machines)
     {
+        CodeBlock block = CodeBlock.Read("docs/restored-machine.md").Single(block => block.Mark == $"run by {nameof(GivenUp)}");
         foreach (Machine machine in machines)
         {
-            string name = $"queen-{machine.Number}", host = Outages.Site.Address(machine.Number);
-            string addresses = $"--peer {host}:{Rack.PeerPort} --etcd {host}:{Rack.EtcdPort} --api {host}:{Rack.ApiPort}";
-            await machine.SufferAsync(Trouble.QueenStopped, async () =>
+            foreach (string line in block.Lines)
             {
-                Directory.Move(Path.Combine(machine.Disk, name), Path.Combine(machine.Disk, name + ".old"));
-                (await stage.Desk.TypeAsync(machine, $"member add {name} {addresses}")).Must();
-            });
+                string own = line
+                    .Replace("queen-2", $"queen-{machine.Number}", StringComparison.Ordinal)
+                    .Replace("10.0.0.2", Outages.Site.Address(machine.Number), StringComparison.Ordinal);
+                (await stage.Desk.RunAsync(machine, own)).Must();
+            }
             await stage.Desk.UntilAsync(() => stage.Rack.View.VoterProblemAsync(machine.Number));
             stage.Queens.Add(machine);
         }
     }
 
-    private static Task UntilRemovalIsKnownAsync(Stage stage, Machine machine) => stage.Desk.UntilAsync(async () =>
+    private static string? FindUnnoticedRemoval(Stage stage, Machine machine)
     {
-        string log = await File.ReadAllTextAsync(Path.Combine(stage.Rack.Options.Logs, $"machine-{machine.Number}-drone.log"));
-        string sinceBoot = log[log.LastIndexOf("\n== ", StringComparison.Ordinal)..];
-        if (!sinceBoot.Contains("removed", StringComparison.Ordinal)) return $"{machine.Node} has not said that it was removed";
+        bool hasNoticed = stage.Units.ReadSinceBoot(machine).Contains($"Node {machine.Node} was removed", StringComparison.Ordinal);
+        if (!hasNoticed) return $"{machine.Node} has not said that it was removed";
         return RunningPods.On(machine).Count > 0 ? $"{machine.Node} knows that it was removed, and still runs pods" : null;
-    });
+    }
 }

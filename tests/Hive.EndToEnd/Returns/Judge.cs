@@ -34,6 +34,7 @@ internal sealed partial class Judge(Stage stage, Action<string> say)
         await stage.WorkAsync(stage.Rack.Machines);
         await Desk.UntilAsync(async () => await FindShopProblemAsync() ?? await QueenCheck.FindProblemAsync(stage, incident));
         await QueenCheck.CheckVerdictAsync(stage, isDue: true);
+        await Desk.UntilAsync(FindEmptyOfferAsync);
 
         JsonNode[] troubles = await ListTroublesAsync();
         foreach (JsonNode trouble in troubles) say($"trouble {trouble["rule"]}: {TextOf(trouble)}");
@@ -42,7 +43,7 @@ internal sealed partial class Judge(Stage stage, Action<string> say)
         await CheckNotesAsync(incident, troubles);
         await CheckOrdersAsync(incident, news, primary, standby);
         Assert.Equal("ok", await InWorkerAsync("shop check"));
-        CheckEnds(incident);
+        CheckRestarts(incident);
         Fates.FateTable.MustCover(stage.Rack.Machines);
     }
 
@@ -169,6 +170,17 @@ internal sealed partial class Judge(Stage stage, Action<string> say)
         await Desk.DeleteAsync($"/api/v1/namespaces/{Owner.Namespace}/persistentvolumeclaims/kept");
     }
 
+    /// <summary>All machines run, so each folder that a trouble offers must exist.</summary>
+    private async Task<string?> FindEmptyOfferAsync()
+    {
+        IEnumerable<Match> offers = (await ListTroublesAsync()).Select(trouble => RestoreAdvice().Match($"{trouble["remedy"]}"));
+        foreach (Match offer in offers.Where(offer => offer.Success))
+        {
+            if (await FindAbsentFolderAsync(offer.Groups[2].Value) is { } problem) return problem;
+        }
+        return null;
+    }
+
     private async Task<string?> FindAbsentFolderAsync(string folder)
     {
         foreach (Machine machine in stage.Rack.Machines)
@@ -182,18 +194,16 @@ internal sealed partial class Judge(Stage stage, Action<string> say)
     private async Task<string> InWorkerAsync(string command) =>
         (await Desk.TypeAsync($"exec -n {Owner.Namespace} deployment/worker -- {command}")).Must().Output.Trim();
 
-    private void CheckEnds(Incident incident)
+    private void CheckRestarts(Incident incident)
     {
         foreach (Machine machine in stage.Rack.Machines.Union(stage.Queens))
         {
-            Harm[] ends = machine.TakeCrashes();
-            bool mayEnd = incident.Restored.Count > 0 || incident.GivenUp.Contains(machine);
-            bool isOrderly = ends.Length <= (mayEnd ? MostRestarts : 0) && ends.All(IsOfQueen);
-            Assert.True(isOrderly, $"services of machine {machine.Number} have ended: {string.Join<Harm>("; ", ends)}");
+            string[] restarts = stage.Units.TakeRestarts(machine);
+            int allowed = incident.Restored.Count > 0 ? MostRestarts : 0;
+            bool isOrderly = restarts.Length <= allowed && restarts.All(unit => unit == Units.QueenOf(machine));
+            Assert.True(isOrderly, $"systemd of machine {machine.Number} has restarted {string.Join(", ", restarts)}");
         }
     }
-
-    private static bool IsOfQueen(Harm end) => end.Detail.Contains("its queen", StringComparison.Ordinal);
 
     [GeneratedRegex(@"hive (volume failover [\w-]+ -n [\w-]+ --to [\w-]+)")]
     private static partial Regex FailoverOffer();

@@ -36,7 +36,7 @@ internal static partial class QueenCheck
     /// <summary>Null if each queen of the cluster has a vote and a leader, and each one that was given up has stopped in order.</summary>
     public static async Task<string?> FindProblemAsync(Stage stage, Incident incident)
     {
-        Machine? running = incident.GivenUp.FirstOrDefault(machine => !machine.HasEnded(Machine.Queen));
+        Machine? running = incident.GivenUp.FirstOrDefault(machine => !stage.Units.HasQueenEnded(machine));
         if (running is not null) return $"queen-{running.Number} was given up, and has not stopped";
         foreach (Machine machine in stage.Queens)
         {

@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using Hive.EndToEnd.Outages;
 using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Shop;
-using Hive.EndToEnd.Shop.Steps;
 using Hive.EndToEnd.World;
 using Xunit;
 
@@ -15,7 +14,9 @@ internal static class Rehearsal
 
     public static async Task<Incident> RunAsync(Stage stage)
     {
-        await Disasters.BackUpAsync(stage.Shop.Owner);
+        Needs.Installed("restic");
+        await WritePasswordAsync(stage.Desk.Machine);
+        (await stage.Desk.TypeAsync($"backup enable {Rack.BackupShare} --password-file password")).Must();
         await stage.WorkAsync(stage.Rack.Machines);
         string[] before = await StateOfAsync(stage);
         TimeSpan start = Period.Now;
@@ -23,7 +24,7 @@ internal static class Rehearsal
         Machine spare = await RestoreAsync(stage);
         await MustServeBesideAsync(stage, spare);
 
-        Assert.Empty(spare.TakeCrashes());
+        Assert.Empty(stage.Units.TakeRestarts(spare));
         Assert.Equal(before, await StateOfAsync(stage));
         Assert.DoesNotContain(stage.Shop.Visitor.Since(start), visit => !visit.Ok);
         JsonNode notes = (await stage.Rack.View.GetAsync(spare.Number, Stage.Notes))!;
@@ -42,25 +43,18 @@ internal static class Rehearsal
 
     private static async Task<Machine> RestoreAsync(Stage stage)
     {
-        Owner owner = stage.Shop.Owner;
-        Machine spare = await stage.Rack.AddSpareAsync(Rack.Spare);
-        string file = Path.Combine(spare.Disk, "cluster.json");
-        await File.WriteAllTextAsync(file, stage.Rack.DescribeAlone(spare.Number).ToJsonString());
-        stage.Rack.InstallMembers(spare, number: 1);
+        Machine spare = await stage.Rack.StartSpareAsync(Rack.Spare);
+        await WritePasswordAsync(spare);
 
         string?[] nodes = [(await stage.Shop.RecordAsync())!.Primary, (await stage.Shop.RecordAsync("invoices"))!.Primary];
         string moves = string.Join(' ', nodes.Distinct().Select(node => $"--node {node}=drone-1"));
-        string source = $"--repository '{Disasters.RepositoryOf(owner)}' --password-file '{Disasters.PasswordOf(owner)}'";
-        Task<ToolResult> restore = null!;
-        await Joins.WhileStoppedAsync(spare, async () =>
-        {
-            await spare.StartAsync();
-            restore = stage.Desk.TypeAsync(spare, $"backup restore cluster --cluster '{file}' --without-backups {source} {moves}");
-            await Poll.UntilAsync(() => File.Exists(Path.Combine(spare.Disk, "restoring")) || restore.IsCompleted, "the state is restored");
-        });
-        (await restore).Must();
+        string source = $"--repository {Rack.BackupShare} --password-file password";
+        string restore = $"backup restore cluster {source} --address {Site.Address(spare.Number)} --without-backups {moves}";
+        (await stage.Desk.RunAsync(spare, $"{ServiceMachines.Hive} {restore}")).Must();
         return spare;
     }
+
+    private static Task WritePasswordAsync(Machine machine) => File.WriteAllTextAsync($"{machine.Root}/root/password", "open sesame");
 
     /// <summary>A second visitor orders at the address of the spare machine.</summary>
     private static async Task MustServeBesideAsync(Stage stage, Machine spare)

@@ -19,7 +19,7 @@ internal sealed class ReturnRun(RackOptions options, Action<string> say)
         Needs.Installed("runc", "sqlite3", "/usr/lib/postgresql", "btrfs");
         await using var rack = new Rack(options, say);
         var desk = new Desk(rack, say, cancellation);
-        MachineSnapshot founding = await BuildClusterAsync(rack, desk, cancellation);
+        MachineSnapshot founding = await BuildClusterAsync(rack, desk);
 
         using var owner = new Owner(rack, say) { VolumeOptions = "{x-hive: {class: standby, size: 200m}}" };
         System.Net.IPAddress address = await Shop.Steps.AddressMoves.SetUpAsync(owner);
@@ -42,9 +42,9 @@ internal sealed class ReturnRun(RackOptions options, Action<string> say)
     }
 
     /// <summary>Returns a snapshot of the founder from before the joins.</summary>
-    private static async Task<MachineSnapshot> BuildClusterAsync(Rack rack, Desk desk, CancellationToken cancellation)
+    private static async Task<MachineSnapshot> BuildClusterAsync(Rack rack, Desk desk)
     {
-        await rack.FoundAsync(cancellation);
+        await rack.InstallFirstAsync();
         Machine founder = rack.Machines[0];
         await desk.UntilAsync(async () => await desk.GetAsync($"/api/v1/nodes/{founder.Node}") is null ? "the founder has no node" : null);
         MachineSnapshot founding = await founder.TakeSnapshotAsync();

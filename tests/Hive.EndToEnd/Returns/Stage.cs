@@ -18,6 +18,8 @@ internal sealed record Stage(StandbyShop Shop, Desk Desk, MachineSnapshot Foundi
 
     public Rack Rack => Desk.Rack;
 
+    public Units Units { get; } = new(Desk.Rack);
+
     /// <summary>The machines whose queens must work.</summary>
     public List<Machine> Queens { get; } = [.. Desk.Rack.Machines];
 

@@ -42,6 +42,8 @@ public sealed class Machine : IAsyncDisposable
     /// <summary>Null if the machine cannot have <see cref="Trouble.SyncsSlow"/>.</summary>
     public SlowSyncs? Syncs { get; set; }
 
+    public bool HasSystemd { get; private set; }
+
     public string Node => SiteCluster.Drone(Number);
 
     /// <summary>The disk of the drone, the engine and the volumes.</summary>
@@ -81,8 +83,21 @@ public sealed class Machine : IAsyncDisposable
     public Task RestoreAsync(MachineSnapshot snapshot) =>
         InTurnAsync(() => Task.WhenAll(snapshot.Copies.Select(copy => _disks[copy.Key].RestoreAsync(copy.Value))));
 
-    /// <summary>True if a service has ended by itself with the code 0. It starts again after a boot, or after it was stopped.</summary>
-    public bool HasEnded(string service) => File.Exists(Path.Combine(_folder, "ended", service));
+    /// <summary>
+    /// Gives a new machine systemd instead of the services of <see cref="Install"/>. <see cref="Disk"/>
+    /// is then its <c>/var/lib/hive</c>, and <see cref="QueenDisk"/> has all other files that it writes.
+    /// </summary>
+    /// <param name="shares">Folders of this machine, each with its path on the new one.</param>
+    public void UseSystemd(params (string Folder, string Path)[] shares)
+    {
+        foreach ((string folder, string path) in shares)
+        {
+            string link = Path.Join(_folder, "shared", path);
+            Directory.CreateDirectory(Path.GetDirectoryName(link)!);
+            Directory.CreateSymbolicLink(link, folder);
+        }
+        HasSystemd = true;
+    }
 
     /// <summary>Adds a service, which starts with the machine. Programs in Go do not notice the machine's clock.</summary>
     public void Install(string service, params string[] command)
@@ -261,8 +276,18 @@ public sealed class Machine : IAsyncDisposable
         await ApplyAsync(Trouble.DiskStalled);
         _boot = Tool.Start(
             "nsenter", [$"--net={_site.Place(Number)}", Path.Combine(Rack.Files, "boot"), $"machine-{Number}", _folder, _logs]);
-        if (await _boot.StandardOutput.ReadLineAsync() is not null) return;
-        throw new InvalidOperationException($"machine {Number} does not start: {await _boot.StandardError.ReadToEndAsync()}");
+        if (await _boot.StandardOutput.ReadLineAsync() is null)
+        {
+            throw new InvalidOperationException($"machine {Number} does not start: {await _boot.StandardError.ReadToEndAsync()}");
+        }
+        if (HasSystemd) await UntilLoginIsPossibleAsync();
+    }
+
+    /// <summary>An earlier command could lose its files, because the boot empties <c>/tmp</c>.</summary>
+    private async Task UntilLoginIsPossibleAsync()
+    {
+        await Poll.UntilAsync(() => File.Exists($"{Root}/run/systemd/private"), "systemd listens");
+        (await RunAsync("systemctl start basic.target")).Must();
     }
 
     private async Task CutPowerAsync()

@@ -26,6 +26,9 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
 
     /// <summary>The places of further machines, such as a copy of another.</summary>
     public const int Spare = Size + 1, SecondSpare = Size + 2;
+
+    /// <summary>The folder that all machines with systemd have in common.</summary>
+    public const string BackupShare = "/var/backups/hive";
     private readonly string _folder = Directory.CreateTempSubdirectory("hive-outages-").FullName;
     private readonly List<Machine> _machines = [], _spares = [];
     private readonly List<Fault> _faults = [];
@@ -66,16 +69,16 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
     }
 
     /// <summary>
-    /// Starts only the first machine, as a cluster of its own. The others are off and empty. As after
-    /// <c>hive install</c>, the queen and the drone of a machine share the folder <see cref="Machine.Disk"/>.
+    /// Starts only one machine, as a cluster of its own. As after <c>hive install</c>, its queen and
+    /// its drone share the folder <see cref="Machine.Disk"/>.
     /// </summary>
     public async Task FoundAsync(CancellationToken cancellation)
     {
-        await PrepareAsync(DescribeAlone(1), places: SecondSpare, cancellation);
-        for (int number = 1; number <= Size; number++) await AddEmptyAsync(number, _machines);
-        Machine founder = _machines[0];
+        await PrepareAsync(Describe([1]), places: 1, cancellation);
+        Machine founder = await AddEmptyAsync(1, _machines);
         (await Tool.RunAsync("cp", ["-a", FirstFiles + "/.", founder.Disk])).Must();
-        InstallMembers(founder, founder.Number);
+        founder.Install(Machine.Queen, Service(Machine.Queen, founder.Number, founder.Disk));
+        founder.Install(Machine.Drone, Service(Machine.Drone, founder.Number, founder.Disk));
         await founder.SufferAsync(Trouble.DroneKilled, async () =>
         {
             await founder.StartAsync();
@@ -85,15 +88,25 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
         _hasStarted = true;
     }
 
-    /// <summary>Adds an empty machine that is off, after <see cref="FoundAsync"/>. It is not among <see cref="Machines"/>.</summary>
-    public Task<Machine> AddSpareAsync(int number) => AddEmptyAsync(number, _spares);
-
-    /// <summary>Gives a machine that is off the queen and the drone with a number, both on <see cref="Machine.Disk"/>.</summary>
-    public void InstallMembers(Machine machine, int number, bool hasDrone = true)
+    /// <summary>Starts three machines with systemd, and runs <c>hive install</c> on the first one. The others stay empty.</summary>
+    public async Task InstallFirstAsync()
     {
-        machine.Install(Machine.Queen, Service(Machine.Queen, number, machine.Disk));
-        if (hasDrone) machine.Install(Machine.Drone, Service(Machine.Drone, number, machine.Disk));
+        Needs.Installed("kubectl", "nft", "mkfs.ext4", "/sbin/init");
+        Site = await Site.StartAsync(machines: SecondSpare);
+        Directory.CreateDirectory(options.Logs);
+        for (int number = 1; number <= Size; number++) await StartWithSystemdAsync(number, _machines);
+
+        Machine founder = _machines[0];
+        (await founder.RunAsync($"{ServiceMachines.Hive} install --address {Site.Address(founder.Number)}")).Must();
+        Directory.CreateDirectory(FirstFiles);
+        (await Tool.RunAsync("cp", ["-a", "client.json", "kubeconfig", "pki", FirstFiles], folder: founder.Disk)).Must();
+        View = new ClusterView(Site, Profile);
+        foreach ((string name, string value) in options.Settings) (await HiveAsync("config", "set", name, value)).Must();
+        _hasStarted = true;
     }
+
+    /// <summary>Starts an empty machine after <see cref="InstallFirstAsync"/>. It is not among <see cref="Machines"/>.</summary>
+    public Task<Machine> StartSpareAsync(int number) => StartWithSystemdAsync(number, _spares);
 
     /// <summary>All machines have a trouble while <paramref name="meanwhile"/> runs.</summary>
     public Task AllSufferAsync(Trouble trouble, Func<Task> meanwhile) => SufferAsync(_machines, trouble, meanwhile);
@@ -217,6 +230,15 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
         return machine;
     }
 
+    private async Task<Machine> StartWithSystemdAsync(int number, List<Machine> machines)
+    {
+        Machine machine = await AddEmptyAsync(number, machines);
+        string backups = Directory.CreateDirectory(Path.Combine(_folder, "backups")).FullName;
+        machine.UseSystemd((Path.GetDirectoryName(options.Program)!, Path.GetDirectoryName(ServiceMachines.Hive)!), (backups, BackupShare));
+        await machine.StartAsync();
+        return machine;
+    }
+
     private async Task AddMachineAsync(int number, string firstFiles)
     {
         Machine machine = await AddEmptyAsync(number, _machines);
@@ -233,9 +255,6 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
 
     /// <summary>The cluster file as its user writes it.</summary>
     public JsonObject Describe() => Describe([.. Enumerable.Range(1, Size)]);
-
-    /// <summary>The cluster file of one machine, whose members are queen-1 and drone-1.</summary>
-    public JsonObject DescribeAlone(int place) => Describe([place]);
 
     private JsonObject Describe(int[] places) => new()
     {
