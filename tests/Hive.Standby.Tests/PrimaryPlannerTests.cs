@@ -215,6 +215,20 @@ public sealed class PrimaryPlannerTests
         Assert.Equal((true, null), (next.HasCopy, next.LastFork));
     }
 
+    [Fact]
+    public void Snapshot_after_the_end_of_its_branch_is_not_demanded_of_the_primary()
+    {
+        const long Ended = StandbyLimits.LeastMountId, Present = Ended + 1;
+        VolumeBranch[] branches = [new(Ended, Well.Epoch, "a"), new(Present, Well.Epoch, "a", new(At(1), Ended))];
+        Dictionary<string, long> labels = new() { [$"{At(1)}"] = Ended, [$"{At(2)}"] = Ended, [$"{At(3)}"] = Present };
+        ReplicaReport primary = Serving(1, 2) with { Labels = labels, Mount = Present }, standby = Copy(1) with { Labels = labels };
+        StandbyRecord record = Plan(Volume(Well with { Branches = branches }, primary, standby))[0];
+
+        primary = primary with { Record = record, Snapshots = [At(1), At(2), At(3)] };
+
+        Assert.Null(Plan(Volume(record, primary, standby))[0].Setback);
+    }
+
     private static SnapshotId At(int number) => new(Well.Epoch, number, number);
 
     private static ReplicaReport Copy(params int[] numbers) =>

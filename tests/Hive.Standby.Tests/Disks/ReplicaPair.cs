@@ -41,6 +41,12 @@ internal sealed class ReplicaPair : IReplicaPeers, IDisposable
     /// <summary>Runs in the middle of each transfer, with the primary's round.</summary>
     public Func<ReplicaRound, Task>? DuringTransfer { get; set; }
 
+    /// <summary>Runs before a node looks at its disk, as it does between a snapshot and the report that lists it.</summary>
+    public Action? BeforeLook { get; set; }
+
+    /// <summary>The number of sessions that each drone has got.</summary>
+    public long Sessions { get; set; }
+
     public int Calls { get; private set; }
 
     public long LastStreamBytes { get; private set; }
@@ -92,25 +98,32 @@ internal sealed class ReplicaPair : IReplicaPeers, IDisposable
     /// <param name="off">A node that is off and fenced.</param>
     public async Task LeadAsync(Func<StandbyRecord, bool> isDone, string? off = null)
     {
-        string[] running = [.. _replicas.Keys.Where(node => node != off)];
-        NodeStanding[] nodes = [.. _replicas.Keys.Select(node => node == off
-            ? new NodeStanding(node) { IsFenced = true }
-            : new NodeStanding(node) { MayWrite = true, Suits = true, IsOpen = true })];
         for (int round = 0; round < MostRounds; round++)
         {
             ReplicaPeer? peer = Record.Standby == off ? null : new ReplicaPeer(Record.Standby!, "", 0);
             var order = new ReplicaOrder(Name, Record, Bytes, peer) { AdmitsMounts = true };
-            foreach (string node in running.OrderBy(node => node == Record.Primary))
+            foreach (string node in _replicas.Keys.Where(node => node != off).OrderBy(node => node == Record.Primary))
             {
                 await new ReplicaRound([(_replicas[node], order)], _sites[node]).RunAsync(default);
             }
-            var volume = new VolumeStanding(Name, Record, running.ToDictionary(node => node, node => _replicas[node].Report!), _watch);
-            _now++;
-            StandbyRecord[]? next = PrimaryPlanner.Plan(new VolumeGroup([volume], nodes, _now, _now));
-            if (next is null && isDone(Record)) return;
-            Record = next?[0] ?? Record;
+            bool hasChanged = Decide(off);
+            if (!hasChanged && isDone(Record)) return;
         }
         Assert.Fail($"the record stays {StandbyJson.Write(Record)}");
+    }
+
+    /// <summary>Lets production's leader read the present reports. Returns true if it has changed the record.</summary>
+    /// <param name="off">A node that is off and fenced.</param>
+    public bool Decide(string? off = null)
+    {
+        NodeStanding[] nodes = [.. _replicas.Keys.Select(node => node == off
+            ? new NodeStanding(node) { IsFenced = true }
+            : new NodeStanding(node) { MayWrite = true, Suits = true, IsOpen = true })];
+        var reports = _replicas.Keys.Where(node => node != off).ToDictionary(node => node, node => _replicas[node].Report!);
+        _now++;
+        StandbyRecord[]? next = PrimaryPlanner.Plan(new VolumeGroup([new(Name, Record, reports, _watch)], nodes, _now, _now));
+        Record = next?[0] ?? Record;
+        return next is not null;
     }
 
     /// <summary>Returns the folder with a copy of the node's disk, for which the node reboots.</summary>
@@ -140,7 +153,15 @@ internal sealed class ReplicaPair : IReplicaPeers, IDisposable
         (_replicas.GetValueOrDefault(node)?.Store as BtrfsStore)?.Image.Unmount();
         string data = Path.Combine(Home, node);
         var host = new BtrfsHost(data, new ClaimFolders(data), TimeProvider.System);
-        _sites[node] = new ReplicaSite(node, host, this, TimeProvider.System, NullLogger.Instance) { IsHeld = _ => false };
+        _sites[node] = new ReplicaSite(node, host, this, TimeProvider.System, NullLogger.Instance)
+        {
+            CountSessions = () => Sessions,
+            IsHeld = _ =>
+            {
+                BeforeLook?.Invoke();
+                return false;
+            },
+        };
         _replicas[node] = new Replica(host.Open(Name), _sites[node]);
     }
 

@@ -62,6 +62,27 @@ public sealed class RestoredDiskTests
         Assert.Equal("new", await pair.RunAsync("cat rows"));
     }
 
+    [Fact]
+    public async Task New_session_during_a_snapshot_is_not_taken_for_a_disk_that_went_back()
+    {
+        using var pair = new ReplicaPair();
+        await pair.LeadAsync(IsProtected);
+        await pair.RunAsync("echo new >rows");
+        pair.BeforeLook = () =>
+        {
+            bool hasUnreportedSnapshot = pair.PrimaryStore.Disk.Snapshots().Except(pair.Primary.Report!.Snapshots).Any();
+            if (!hasUnreportedSnapshot || pair.Sessions > 0) return;
+            pair.Sessions++;
+            pair.Decide();
+        };
+
+        await pair.LeadAsync(IsProtected);
+        await pair.RunAsync("echo newer >rows");
+        await pair.LeadAsync(IsProtected);
+
+        Assert.Equal((1, "a", null), (pair.Sessions, pair.Record.Primary, pair.Record.LastFork));
+    }
+
     private static bool IsProtected(StandbyRecord record) => record is { IsSettled: true, HasCopy: true };
 
     /// <summary>Writes the rows "old" and "new". Returns a copy of the primary's disk from between them.</summary>
