@@ -42,6 +42,18 @@ public sealed class StandbyVolumeTests
     }
 
     [Fact]
+    public void Failover_offers_no_files_that_the_former_primary_lacks()
+    {
+        long now = _world.Now.ToUnixTimeSeconds();
+        var failover = new StandbyFailover("n2", 7, new SnapshotId(7, 1, now - 12), now);
+
+        Diagnosis found = Assert.Single(Why(Well with { LastFailover = failover, LacksKeptFiles = true }));
+
+        Assert.Contains($"{failover.BackTo.Taken}", found.Cause, StringComparison.Ordinal);
+        Assert.DoesNotContain("hive volume restore", found.Remedy, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Fork_names_its_moment_and_the_kept_files()
     {
         long now = _world.Now.ToUnixTimeSeconds();

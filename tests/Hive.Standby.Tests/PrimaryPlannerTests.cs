@@ -216,6 +216,17 @@ public sealed class PrimaryPlannerTests
     }
 
     [Fact]
+    public void Failover_from_a_disk_without_the_volume_promises_no_kept_files()
+    {
+        StandbyRecord record = Well with { Change = new(StandbyChangeKind.Move) };
+
+        StandbyRecord next = Plan(Volume(record, Copy() with { IsLost = true }, Copy(5)))[0];
+
+        Assert.Equal(("b", true), (next.Primary, next.LacksKeptFiles));
+        Assert.False(Plan(Volume(Well with { LacksKeptFiles = true }, null, Copy(5)))[0].LacksKeptFiles);
+    }
+
+    [Fact]
     public void Snapshot_after_the_end_of_its_branch_is_not_demanded_of_the_primary()
     {
         const long Ended = StandbyLimits.LeastMountId, Present = Ended + 1;

@@ -41,7 +41,7 @@ internal static class StandbyVolumeRule
             }
             if (record.LastFailover is { } last && IsRecent(cluster, last.UnixSeconds))
             {
-                yield return new Trouble(name, "went back in a failover", WentBack(claim, volume, last));
+                yield return new Trouble(name, "went back in a failover", WentBack(claim, volume, last, record.LacksKeptFiles));
             }
             if (record.LastFork is { } fork && IsRecent(cluster, fork.UnixSeconds))
             {
@@ -97,7 +97,7 @@ internal static class StandbyVolumeRule
         return new Finding("standby-rollback", cause, remedy) { Severity = Severity.Warning, HasDeadline = true };
     }
 
-    private static Finding WentBack(PersistentVolumeClaim claim, PersistentVolume volume, StandbyFailover failover)
+    private static Finding WentBack(PersistentVolumeClaim claim, PersistentVolume volume, StandbyFailover failover, bool lacksFiles)
     {
         string folder = StandbyStorage.KeptFolder(LocalStorage.FolderOf(volume)!, failover.Epoch);
         string reason = failover.Setback is { } setback ? $", because {setback.Describe(failover.From)}" : "";
@@ -106,6 +106,7 @@ internal static class StandbyVolumeRule
         string remedy = failover.Setback is null
             ? $"Once {failover.From} is back with its disk, {restore} gives its later writes a claim. They expire."
             : $"If you need the files of {failover.From}, {restore} gives them a claim. They expire.";
+        if (lacksFiles) remedy = $"The disk of {failover.From} lacks the files of that time, so it has no later writes to fetch.";
         return new Finding("standby-failover", cause, remedy)
         {
             Key = $"{failover.Epoch}",
@@ -117,7 +118,7 @@ internal static class StandbyVolumeRule
     private static Finding Forked(PersistentVolumeClaim claim, PersistentVolume volume, StandbyFork fork)
     {
         string folder = StandbyStorage.KeptFolder(LocalStorage.FolderOf(volume)!, fork.Kept);
-        string cause = $"claim {claim.Name} went back to {Show(fork.BackTo)} with a disk, and its pods went on from there. "
+        string cause = $"claim {claim.Name} went back to {Show(fork.BackTo)}, and its pods went on from there. "
             + $"{fork.Node} has the missing writes up to {fork.Kept.Taken}";
         string restore = ShellCommand.Cite($"hive volume restore {folder} --as NAME");
         return new Finding("standby-fork", cause, $"{restore} gives these files a claim. They expire.")

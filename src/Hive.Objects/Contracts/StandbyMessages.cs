@@ -64,6 +64,12 @@ public sealed record ReplicaReport
     /// <summary>True if the primary lacks the data that the record expects.</summary>
     public bool IsLost { get; init; }
 
+    /// <summary>
+    /// True if the former primary of the last failover has its writable copy, or the folder that it
+    /// has made of that. Null on other nodes, and for an earlier release.
+    /// </summary>
+    public bool? HasKeptFiles { get; init; }
+
     /// <summary>True if the image cannot be written. Only <see cref="IsHeld"/> is known then.</summary>
     public bool IsBroken { get; init; }
 

@@ -24,7 +24,8 @@ public static class Epochs
         Invariant.Check(node != record.Primary);
         SnapshotId backTo = volume.FindLastShared(node, newest) ?? new SnapshotId(record.Origin, 0, 0);
         var failover = new StandbyFailover(record.Primary, record.Epoch, backTo, unixSeconds, record.Setback);
-        return Begin(record, node, volume.Locate(node, newest)) with { LastFailover = failover };
+        bool lacksFiles = volume.CurrentPrimaryReport is { IsLost: true } or { HasFolder: true };
+        return Begin(record, node, volume.Locate(node, newest)) with { LastFailover = failover, LacksKeptFiles = lacksFiles };
     }
 
     internal static StandbyRecord AfterRollback(VolumeStanding volume, SnapshotId goal, SnapshotId final)

@@ -10,6 +10,7 @@ internal static class ProgressRules
         return Start(volume, group)
             ?? NoteCopy(volume)
             ?? NoteLag(volume, group)
+            ?? NoteKeptFiles(volume)
             ?? ForgetRetired(volume)
             ?? RollbackRules.AgePending(volume.Record, group.UnixSeconds);
     }
@@ -71,6 +72,15 @@ internal static class ProgressRules
     /// <summary>The time holds only for a standby that still has the snapshot, so the record gets both.</summary>
     private static StandbyRecord WithLag(VolumeStanding volume, long? lateSince) =>
         volume.Record.Next() with { LateSince = lateSince, Protected = volume.Watch.Protected };
+
+    /// <summary>This comes before <see cref="ForgetRetired"/>, after which the former primary is not asked any more.</summary>
+    private static StandbyRecord? NoteKeptFiles(VolumeStanding volume)
+    {
+        StandbyRecord record = volume.Record;
+        if (volume.CurrentReportOf(record.LastFailover?.From)?.HasKeptFiles is not { } hasFiles) return null;
+        StandbyRecord next = record with { LacksKeptFiles = !hasFiles };
+        return next == record ? null : next;
+    }
 
     private static StandbyRecord? ForgetRetired(VolumeStanding volume)
     {

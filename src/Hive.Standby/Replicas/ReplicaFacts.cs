@@ -20,6 +20,9 @@ public sealed record ReplicaFacts
 
     public IReadOnlyList<WritableCopy> Copies { get; init; } = [];
 
+    /// <summary>The epochs whose writable copies have become folders.</summary>
+    public IReadOnlyList<long> KeptEpochs { get; init; } = [];
+
     /// <summary>The whole and durable snapshots. The oldest comes first.</summary>
     public IReadOnlyList<SnapshotId> Snapshots { get; init; } = [];
 

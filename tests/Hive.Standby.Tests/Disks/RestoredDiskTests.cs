@@ -62,6 +62,23 @@ public sealed class RestoredDiskTests
         Assert.Equal("new", await pair.RunAsync("cat rows"));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Record_says_whether_the_former_primary_has_returned_with_its_files(bool hasFiles)
+    {
+        using var pair = new ReplicaPair();
+        await pair.LeadAsync(IsProtected);
+        await pair.LeadAsync(record => record.Primary == "b", off: "a");
+        Assert.False(pair.Record.LacksKeptFiles);
+        if (!hasFiles) await pair.RestoreDiskAsync("a", Directory.CreateDirectory(Path.Combine(pair.Home, "empty")).FullName);
+
+        await pair.LeadAsync(IsProtected);
+
+        string kept = StandbyStorage.KeptFolder(pair.StandbyStore.Folder, pair.Record.LastFailover!.Epoch);
+        Assert.Equal((hasFiles, !hasFiles), (Directory.Exists(kept), pair.Record.LacksKeptFiles));
+    }
+
     [Fact]
     public async Task New_session_during_a_snapshot_is_not_taken_for_a_disk_that_went_back()
     {

@@ -50,6 +50,7 @@ internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders fo
             HasFolder = HasPlainFolder,
             LinkedEpoch = LinkedEpoch,
             Copies = Copies(),
+            KeptEpochs = FindKeptEpochs(),
             Snapshots = snapshots,
             Labels = ReadLabels(snapshots),
         };
@@ -120,11 +121,7 @@ internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders fo
         }
     }
 
-    private static long? EpochOf(string entry) =>
-        entry.StartsWith(Live, StringComparison.Ordinal)
-        && long.TryParse(entry.AsSpan(Live.Length), NumberStyles.None, CultureInfo.InvariantCulture, out long epoch)
-            ? epoch
-            : null;
+    private static long? EpochOf(string entry) => entry.StartsWith(Live, StringComparison.Ordinal) ? NumberOf(entry[Live.Length..]) : null;
 
     private static async Task CopyAsync(string from, string to, CancellationToken cancellation)
     {
@@ -149,6 +146,17 @@ internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders fo
         mark.Write(Encoding.ASCII.GetBytes(label?.ToString(CultureInfo.InvariantCulture) ?? ""));
         mark.Flush(flushToDisk: true);
     }
+
+    private long[] FindKeptEpochs()
+    {
+        string parent = Path.GetDirectoryName(Folder)!;
+        string[] paths = Directory.Exists(parent) ? Directory.GetDirectories(parent, $"{name}-*") : [];
+        IEnumerable<long> epochs = paths.Select(path => NumberOf(path.Split('-')[^1])).OfType<long>();
+        return [.. epochs.Where(epoch => Directory.Exists(folders.FolderOf(StandbyStorage.KeptFolder(name, epoch))))];
+    }
+
+    private static long? NumberOf(string text) =>
+        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number : null;
 
     private Dictionary<string, long> ReadLabels(SnapshotId[] snapshots)
     {

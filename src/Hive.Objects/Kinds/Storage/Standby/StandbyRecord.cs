@@ -79,6 +79,10 @@ public sealed record StandbyRecord
 
     public StandbyFailover? LastFailover { get; init; }
 
+    /// <summary>True if the former primary of <see cref="LastFailover"/> has shown a disk without the files of that epoch.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool LacksKeptFiles { get; init; }
+
     /// <summary>The oldest comes first.</summary>
     public required IReadOnlyList<UndoPoint> UndoPoints { get; init; }
 
