@@ -80,12 +80,22 @@ public sealed class VolumeHistory
 
         // A primary keeps its former writable copy, which has all writes of its snapshots.
         bool isOwn = _branches.Any(branch => branch.Node == node && branch.Epoch == snapshot.Epoch);
+        return !isOwn && !MayBePromoted(node, snapshot) && !IsUndone(place);
+    }
 
-        // A failover to this node has chosen an earlier moment, which the partners have too, and has named the loss.
-        bool wasPassedOver = _branches.Any(branch => branch.Node == node && snapshot.Epoch < branch.Epoch
-            && branch.Base?.Snapshot.Order.CompareTo(snapshot.Order) < 0);
-        bool isUndone = _branches.Any(branch => branch.Undone is { } undone && !Lacks(undone, place));
-        return !isOwn && !wasPassedOver && !isUndone;
+    /// <summary>
+    /// True if a snapshot of the primary is an ancestor of the present data, or was one until a user's
+    /// rollback. The time of any other snapshot says nothing about what the application had then.
+    /// </summary>
+    public bool WasPresentData(SnapshotId snapshot, long? label)
+    {
+        if (snapshot.Epoch < _record.Origin) return false;
+        SnapshotPlace place = Locate(snapshot, label);
+        if (!IsForked(place) || IsUndone(place)) return true;
+
+        // An earlier release notes a rollback only as an undo point.
+        IEnumerable<SnapshotId> ends = _record.UndoPoints.Where(point => !RolloutWatch.IsOfRollout(point)).Select(point => point.Snapshot);
+        return ends.Any(end => end.Epoch == snapshot.Epoch && end.Number >= snapshot.Number);
     }
 
     /// <summary>Returns the branches of the record with a new present one. Branches without a descendant are forgotten first.</summary>
@@ -133,6 +143,16 @@ public sealed class VolumeHistory
             (wanted, end) = (branch.Base?.Branch, StartOf(branch));
         }
         return [.. found];
+    }
+
+    private bool IsUndone(SnapshotPlace place) => _branches.Any(branch => branch.Undone is { } undone && !Lacks(undone, place));
+
+    /// <summary>Without partners, a new primary begins with its last snapshot, which may be later than the base in the record.</summary>
+    private bool MayBePromoted(string node, SnapshotId snapshot)
+    {
+        if (_record.Partners.Count > 0) return false;
+        IEnumerable<VolumeBranch> promotions = _branches.Where(branch => branch.Node == node && snapshot.Epoch < branch.Epoch);
+        return promotions.Any(branch => branch.Base?.Snapshot.Epoch == snapshot.Epoch && StartOf(branch) < snapshot.Number);
     }
 
     private bool IsOlderThanBranches(SnapshotId snapshot) =>

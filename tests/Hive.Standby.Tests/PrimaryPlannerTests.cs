@@ -18,6 +18,33 @@ public sealed class PrimaryPlannerTests
         Assert.All(next, record => Assert.Equal(("b", At(2)), (record.Primary, record.Base)));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Later_snapshot_on_the_new_primary_is_kept_if_a_partner_lacks_its_moment(bool hasPartner)
+    {
+        const long Mount = StandbyLimits.LeastMountId;
+        VolumeBranch[] branches = [new(Well.Epoch, Well.Epoch, "a"), new(Mount, Well.Epoch, "a")];
+        Dictionary<string, long> labels = Enumerable.Range(1, 3).ToDictionary(number => $"{At(number)}", _ => Mount);
+        VolumeStanding VolumeOf(StandbyRecord record) =>
+            Volume(record with { Branches = branches }, null, Copy(1, 2) with { Labels = labels });
+        StandbyRecord record = (hasPartner ? Plan(VolumeOf(Data), VolumeOf(Log)) : Plan(VolumeOf(Well)))[0];
+
+        // Without a partner, the drone has promoted the third snapshot, so the volume has its writes.
+        SnapshotId[] present = [At(1), At(2), At(3), new(record.Epoch, 4, 4)];
+        ReplicaReport report = Serving(1) with { Snapshots = present, Labels = labels, Mount = Mount + 1 };
+        NodeStanding[] nodes = [new("a") { IsFenced = true }, new("b") { MayWrite = true, Suits = true, IsOpen = true }];
+        for (int round = 0; round < 3; round++)
+        {
+            VolumeStanding volume = Volume(record, null, report with { Record = record });
+            record = PrimaryPlanner.Plan(new VolumeGroup([volume], nodes, Now, Now))?[0] ?? record;
+        }
+
+        Assert.Equal(hasPartner ? new StandbyFork("b", At(3), Now, BackTo: At(2)) : null, record.LastFork);
+        var state = new ReplicaFacts { HasImage = true, Snapshots = present, Labels = labels, LinkedEpoch = record.Epoch };
+        Assert.Equal(hasPartner ? new ReplicaStep.KeepFork(At(3)) : null, new ReplicaPlanner("b", record).NextCleanup(state));
+    }
+
     [Fact]
     public void Partners_without_a_common_moment_wait_for_a_user()
     {

@@ -1,4 +1,6 @@
 using Hive.Objects;
+using Hive.Objects.Contracts;
+using Hive.Standby;
 
 namespace Hive.Transfer.Volumes;
 
@@ -27,12 +29,15 @@ internal sealed record DataRollback(StandbyClaim Claim, SnapshotId Goal)
         return $"its rollback goes on, so do not repeat this command. {list} then has the snapshot that undoes it";
     }
 
-    /// <summary>For a revision, finds the snapshot from before the next rollout. For a time, finds the last one until then.</summary>
-    public static SnapshotId? Choose(StandbyRecord record, IReadOnlyList<SnapshotId> snapshots, Moment moment)
+    /// <summary>
+    /// For a revision, finds the snapshot from before the next rollout. For a time, finds the last one
+    /// until then in the volume's history.
+    /// </summary>
+    public static SnapshotId? Choose(StandbyRecord record, ReplicaReport primary, Moment moment)
     {
-        if (moment.Time is { } time) return snapshots.LastOrDefault(snapshot => snapshot.UnixSeconds <= time.ToUnixTimeSeconds());
+        if (moment.Time is { } time) return HistoryOf(record, primary).LastOrDefault(one => one.UnixSeconds <= time.ToUnixTimeSeconds());
         UndoPoint? point = record.UndoPoints.FirstOrDefault(one => one.From <= moment.Revision && moment.Revision < one.Until);
-        return snapshots.FirstOrDefault(snapshot => snapshot == point?.Snapshot);
+        return primary.Snapshots.FirstOrDefault(snapshot => snapshot == point?.Snapshot);
     }
 
     /// <inheritdoc cref="Doubt"/>
@@ -43,7 +48,7 @@ internal sealed record DataRollback(StandbyClaim Claim, SnapshotId Goal)
 
         if (moment.Time is null)
         {
-            SnapshotId? earlier = snapshots.TakeWhile(snapshot => snapshot != goal).LastOrDefault(PrecedesRollout);
+            SnapshotId? earlier = snapshots.Where(snapshot => snapshot.Order.CompareTo(goal.Order) < 0).LastOrDefault(PrecedesRollout);
             return earlier is null ? null : ("if an earlier rollout, such as a Job, ran the migration, these files have it", earlier);
         }
         SnapshotId? next = snapshots.SkipWhile(snapshot => snapshot != goal).ElementAtOrDefault(1);
@@ -62,17 +67,18 @@ internal sealed record DataRollback(StandbyClaim Claim, SnapshotId Goal)
     public static async Task<DataRollback> PlanAsync(StandbyClaim claim, Moment moment, SnapshotId? named = null)
     {
         if (moment.Revision is { } revision) await AwaitUndoPointAsync(claim, revision);
-        (StandbyRecord record, IReadOnlyList<SnapshotId> snapshots) = await ListAsync(claim);
+        StandbyRecord record = await claim.ReadRecordAsync();
         bool isResumed = named is not null && record.Change?.Snapshot == named;
         if (!isResumed) claim.DemandSettled(record);
         await claim.CheckPodsAsync();
-        if ((await claim.AskAsync(record.Primary)).Report is { Current: null, Problem: { } problem })
+        ReplicaReport primary = (await claim.AskAsync(record.Primary)).Report ?? new ReplicaReport { Snapshots = [] };
+        if (primary is { Current: null, Problem: { } problem })
         {
             throw new VolumeFailure($"the present files of {claim.Name} cannot be saved: {problem}. Nothing was changed");
         }
 
-        SnapshotId? goal = named ?? Choose(record, snapshots, moment);
-        if (goal is null || !snapshots.Contains(goal)) throw NoSnapshot(claim, $"the claim {claim.Name}");
+        SnapshotId? goal = named ?? Choose(record, primary, moment);
+        if (goal is null || !primary.Snapshots.Contains(goal)) throw NoSnapshot(claim, $"the claim {claim.Name}");
 
         StandbyClaim[] partners = await claim.FindPartnersAsync(record);
         foreach (StandbyClaim partner in partners)
@@ -84,7 +90,7 @@ internal sealed record DataRollback(StandbyClaim Claim, SnapshotId Goal)
         return new DataRollback(claim, goal)
         {
             Partners = [.. partners.Select(partner => partner.Name)],
-            Doubt = FindDoubt(record, snapshots, moment, goal),
+            Doubt = FindDoubt(record, HistoryOf(record, primary), moment, goal),
         };
     }
 
@@ -123,6 +129,13 @@ internal sealed record DataRollback(StandbyClaim Claim, SnapshotId Goal)
         }
         IsDone = true;
         Claim.Reporter.Say($"{Claim.Name} has its files of {Goal.Taken}. To undo that: {CommandFor(final)}");
+    }
+
+    /// <summary>Leaves out the snapshots of branches that a failover or a restore has abandoned.</summary>
+    private static SnapshotId[] HistoryOf(StandbyRecord record, ReplicaReport primary)
+    {
+        var history = new VolumeHistory(record);
+        return [.. primary.Snapshots.Where(snapshot => history.WasPresentData(snapshot, primary.LabelOf(snapshot)))];
     }
 
     /// <summary>A script may undo a rollout before the leader has made its snapshot an undo point.</summary>

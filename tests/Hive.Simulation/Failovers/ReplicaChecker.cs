@@ -93,7 +93,7 @@ internal sealed class ReplicaChecker
 
         // The administrator will discard a second machine of a node's name.
         SimDrone[] nodes = [.. _world.Drones.GroupBy(one => one.Name).Select(machines => machines.First())];
-        foreach ((string folder, WriteLedger ledger) in _ledgers) ledger.GiveUp(~WritesOn(nodes, folder) | ledger.PassedOver);
+        foreach ((string folder, WriteLedger ledger) in _ledgers) ledger.GiveUp(~WritesOn(nodes, folder));
     }
 
     /// <summary>The next changes of records are no decisions of Hive.</summary>
@@ -180,7 +180,11 @@ internal sealed class ReplicaChecker
     private void NoteFork(WriteLedger ledger, StandbyRecord record, StandbyFork fork)
     {
         Forks++;
-        Violation.Unless(Evidence.MayHaveForks || Consents > 0, "no-false-alarm", () => StandbyJson.Write(record));
+
+        // A failover of two claims passes over a snapshot whose moment the other claim lacks.
+        bool BeginsAtFork(VolumeBranch branch) => !branch.IsMount && branch.Node == fork.Node && branch.Base?.Snapshot == fork.BackTo;
+        bool wasPassedOver = Failovers > 0 && record.Partners.Count > 0 && record.Branches.Any(BeginsAtFork);
+        Violation.Unless(Evidence.MayHaveForks || Consents > 0 || wasPassedOver, "no-false-alarm", () => StandbyJson.Write(record));
 
         // The warning names all writes of that snapshot which came after the common one.
         BigInteger common = fork.BackTo is null ? 0 : ledger.Snapshots[fork.BackTo];
@@ -208,7 +212,6 @@ internal sealed class ReplicaChecker
             ledger.CheckStatement("the warning standby-failover", StatedMoments.Of(next.LastFailover!.BackTo), known);
             ledger.CheckFailover(next.Primary, known, TimeSpan.FromSeconds(next.MaxLossSeconds));
             ledger.Forget(~ledger.Snapshots[next.Base!]);
-            NotePassedOver(ledger, next);
         }
         else if (old.Change?.Kind == StandbyChangeKind.Rollback)
         {
@@ -220,15 +223,6 @@ internal sealed class ReplicaChecker
         {
             Moves++;
         }
-    }
-
-    /// <summary>Writes of one claim after the last moment that both claims share are kept only by the former primary.</summary>
-    private void NotePassedOver(WriteLedger ledger, StandbyRecord record)
-    {
-        if (record.Partners.Count == 0) return;
-        SimImage? image = _world.Names.HolderOf(record.Primary)?.Disk.Claims.Images.ByFolder.GetValueOrDefault(ledger.Folder);
-        ledger.PassedOver |= (image?.NewestWrites ?? 0) & ~ledger.Snapshots[record.Base!];
-        if (Evidence.HasRestoredMachine) ledger.GiveUp(ledger.PassedOver);
     }
 
     private sealed record Writer(SimDrone Drone, SimContainer Container, string[] Folders, SimFiles[] Files)

@@ -20,9 +20,6 @@ internal sealed class WriteLedger(string folder)
 
     public string Folder => folder;
 
-    /// <summary>Writes that a standby had beyond the snapshot with which it took over.</summary>
-    public BigInteger PassedOver { get; set; }
-
     /// <summary>The writes of each snapshot that was ever taken.</summary>
     public Dictionary<SnapshotId, BigInteger> Snapshots { get; } = [];
 
