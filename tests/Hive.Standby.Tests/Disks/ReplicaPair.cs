@@ -14,12 +14,15 @@ internal sealed class ReplicaPair : IReplicaPeers, IDisposable
     private readonly Dictionary<string, Replica> _replicas = [];
     private readonly Dictionary<string, ReplicaSite> _sites = [];
     private readonly LagWatch _watch = new();
+    private readonly TimeProvider _diskClock;
     private ReplicaRound? _round;
     private long _now;
 
     /// <param name="parent">A folder on the disk that gets the images. Null keeps them in memory.</param>
-    public ReplicaPair(string? parent = null)
+    /// <param name="diskClock">The clock of the images and their quotas. Null for the real one.</param>
+    public ReplicaPair(string? parent = null, TimeProvider? diskClock = null)
     {
+        _diskClock = diskClock ?? TimeProvider.System;
         Needs.Root();
         Needs.Installed("btrfs", "/sys/fs/btrfs");
         Home = Path.Combine(parent ?? Path.GetTempPath(), $"hive-standby-{Guid.NewGuid():N}");
@@ -152,7 +155,7 @@ internal sealed class ReplicaPair : IReplicaPeers, IDisposable
     {
         (_replicas.GetValueOrDefault(node)?.Store as BtrfsStore)?.Image.Unmount();
         string data = Path.Combine(Home, node);
-        var host = new BtrfsHost(data, new ClaimFolders(data), TimeProvider.System);
+        var host = new BtrfsHost(data, new ClaimFolders(data), _diskClock);
         _sites[node] = new ReplicaSite(node, host, this, TimeProvider.System, NullLogger.Instance)
         {
             CountSessions = () => Sessions,

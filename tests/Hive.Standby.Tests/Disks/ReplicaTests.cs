@@ -1,4 +1,5 @@
 using Hive.Drone.Shell;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Hive.Standby.Tests.Disks;
 
@@ -195,7 +196,8 @@ public sealed class ReplicaTests
     [Fact]
     public async Task Oversized_volume_takes_writes_again_after_a_deletion()
     {
-        using var pair = new ReplicaPair();
+        // By a real clock, a round sets its limit after a second, also if the files are still being measured.
+        using var pair = new ReplicaPair(diskClock: new FakeTimeProvider());
         await pair.RunAsync("head -c 20M /dev/zero >file");
         await pair.StartAsync();
         Assert.Equal("refused", await pair.RunAsync("head -c 1M /dev/zero >more || echo refused"));
