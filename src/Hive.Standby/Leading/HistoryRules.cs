@@ -14,7 +14,8 @@ internal static class HistoryRules
     public static StandbyRecord[]? Advance(VolumeGroup group)
     {
         if (group.Volumes.Any(volume => volume.Record.IsEnded)) return null;
-        if (group.HasSetback && group.Accepted == group.PrimaryNode.Name) return GoOn(group);
+        bool isSetbackAccepted = group.HasSetback && group.Accepted == group.PrimaryNode.Name;
+        if (isSetbackAccepted) return GoOn(group);
         return group.TryEach(volume => NoteWitness(volume) ?? NoteSetback(volume, group))
             ?? group.TryEach(volume => Admit(volume, group));
     }
@@ -29,11 +30,18 @@ internal static class HistoryRules
     /// <summary>Makes the primary's mount the present branch. A drone of an earlier release reports none.</summary>
     public static StandbyRecord WithMount(StandbyRecord next, VolumeStanding volume, VolumeGroup group)
     {
-        if (volume.CurrentPrimaryReport?.Mount is not { } mount || volume.History.Lists(mount)) return next;
+        if (FindNewMount(volume) is not { } mount) return next;
         var branch = new VolumeBranch(mount, next.Epoch, next.Primary, volume.PrimaryTip);
 
         // The serial passes those that the queens have given out and forgotten, if they went back too.
         return next with { Branches = volume.History.With(branch), Serial = Math.Max(next.Serial, group.UnixSeconds) };
+    }
+
+    /// <summary>Returns the primary's mount if the record does not list it yet. Otherwise returns null.</summary>
+    private static long? FindNewMount(VolumeStanding volume)
+    {
+        if (volume.CurrentPrimaryReport?.Mount is not { } mount) return null;
+        return volume.History.Lists(mount) ? null : mount;
     }
 
     /// <summary>Notes a snapshot of the present data that another node has and the primary has not reported.</summary>
@@ -43,32 +51,58 @@ internal static class HistoryRules
         if (volume.CurrentPrimaryReport is not { IsServing: true, Mount: not null }) return null;
         foreach (string node in record.Nodes.Where(node => node != record.Primary))
         {
-            if (volume.NewestOn(node) is not { } newest || newest.Epoch != record.Epoch) continue;
-
-            // Without a label, the snapshot may be of a branch that a user has just given up.
-            bool isDoubtful = volume.IsAdmitted && volume.ReportOf(node)!.LabelOf(newest) is null;
-            SnapshotPlace place = volume.Locate(node, newest);
-            if (isDoubtful || volume.History.IsForked(place) || !PrimaryLacks(volume, place)) continue;
-            if (record.Reached is null || record.Reached.Snapshot.Number < newest.Number) return record with { Reached = place };
+            if (FindNewestOfPresentData(volume, node) is not { } place) continue;
+            bool isNews = record.Reached is null || record.Reached.Snapshot.Number < place.Snapshot.Number;
+            if (isNews && PrimaryLacks(volume, place)) return record with { Reached = place };
         }
         return null;
+    }
+
+    /// <summary>Returns a node's newest snapshot if it is of the present epoch and history. Otherwise returns null.</summary>
+    private static SnapshotPlace? FindNewestOfPresentData(VolumeStanding volume, string node)
+    {
+        if (volume.NewestOn(node) is not { } newest) return null;
+        if (newest.Epoch != volume.Record.Epoch) return null;
+
+        // Without a label, the snapshot may be of a branch that a user has just given up.
+        bool hasLabel = volume.ReportOf(node)!.LabelOf(newest) is not null;
+        if (volume.IsAdmitted && !hasLabel) return null;
+
+        SnapshotPlace place = volume.Locate(node, newest);
+        return volume.History.IsForked(place) ? null : place;
     }
 
     private static StandbyRecord? NoteSetback(VolumeStanding volume, VolumeGroup group)
     {
         StandbyRecord record = volume.Record;
         if (volume.CurrentPrimaryReport is not { Mount: not null } primary) return null;
+        bool hasOldFolder = HasOldFolder(volume, group);
+        bool hasFiles = primary.IsServing || primary.HasFolder || hasOldFolder;
+        if (!hasFiles) return null;
 
-        // A folder that arrives while the drone runs is a loaded backup.
-        bool hasOldFolder = primary.HadFolderAtStart && record.Reached is not null && !group.IsBeingReplaced && !BecomesLocal(record);
-        if (!primary.IsServing && !hasOldFolder) return record.Setback is not null && primary.HasFolder ? WithoutSetback(record) : null;
-
-        SnapshotPlace?[] known = [record.Reached, volume.History.Present is { IsMount: true } present ? present.Base : null];
-        bool wentBack = hasOldFolder || known.Any(place => place is not null && PrimaryLacks(volume, place));
+        bool hasOldCopy = primary.IsServing && LacksKnownSnapshot(volume);
+        bool wentBack = hasOldCopy || hasOldFolder;
         if (!wentBack) return record.Setback is null ? null : WithoutSetback(record);
 
         var setback = new StandbySetback(volume.FindLastSharedByPrimary());
         return setback == record.Setback ? null : record.Next() with { Setback = setback };
+    }
+
+    /// <summary>A folder that arrives while the drone runs is a loaded backup.</summary>
+    private static bool HasOldFolder(VolumeStanding volume, VolumeGroup group)
+    {
+        bool hadSnapshots = volume.Record.Reached is not null;
+        bool isFolderExpected = group.IsBeingReplaced || BecomesLocal(volume.Record);
+        return volume.CurrentPrimaryReport!.HadFolderAtStart && hadSnapshots && !isFolderExpected;
+    }
+
+    /// <summary>True if the primary lacks a snapshot that the record knows of the present data.</summary>
+    private static bool LacksKnownSnapshot(VolumeStanding volume)
+    {
+        VolumeBranch present = volume.History.Present;
+        SnapshotPlace? startOfMount = present.IsMount ? present.Base : null;
+        SnapshotPlace?[] known = [volume.Record.Reached, startOfMount];
+        return known.OfType<SnapshotPlace>().Any(place => PrimaryLacks(volume, place));
     }
 
     private static bool PrimaryLacks(VolumeStanding volume, SnapshotPlace wanted)
@@ -81,8 +115,8 @@ internal static class HistoryRules
     private static StandbyRecord? Admit(VolumeStanding volume, VolumeGroup group)
     {
         StandbyRecord record = volume.Record;
-        if (volume.CurrentPrimaryReport is not { IsServing: true, Mount: { } mount }) return null;
-        if (record.Setback is not null || volume.History.Lists(mount)) return null;
+        if (volume.CurrentPrimaryReport is not { IsServing: true }) return null;
+        if (record.Setback is not null || FindNewMount(volume) is null) return null;
 
         // The first mount of an epoch is admitted with its start.
         if (!record.IsStarted && !BecomesLocal(record)) return null;
@@ -92,24 +126,27 @@ internal static class HistoryRules
     /// <summary>After a power cut of several machines, the standby may answer some seconds after the primary.</summary>
     private static bool AwaitsStandby(VolumeStanding volume, VolumeGroup group)
     {
-        if (volume.Record.Standby is not { } standby || volume.ReportOf(standby) is not null) return false;
-        return !group.NodeOf(standby).IsFenced && group.Now - volume.Watch.HeardAt <= StandbyLimits.WitnessSeconds;
+        if (volume.Record.Standby is not { } standby) return false;
+        bool isSilent = volume.ReportOf(standby) is null;
+        bool mayAnswer = !group.NodeOf(standby).IsFenced;
+        long waited = group.Now - volume.Watch.HeardAt;
+        return isSilent && mayAnswer && waited <= StandbyLimits.WitnessSeconds;
     }
 
     /// <summary>A user has accepted the copies that went back. Newer snapshots of other nodes become forks.</summary>
     private static StandbyRecord[]? GoOn(VolumeGroup group)
     {
-        static bool HasNewMount(VolumeStanding volume) =>
-            volume.CurrentPrimaryReport?.Mount is { } mount && !volume.History.Lists(mount);
+        static bool AwaitsMount(VolumeStanding volume) => volume.Record.Setback is not null && FindNewMount(volume) is null;
 
-        if (!group.Volumes.All(volume => volume.Record.Setback is null || HasNewMount(volume))) return null;
+        if (group.Volumes.Any(AwaitsMount)) return null;
         if (!FailoverRules.IsLossAccepted(group)) return group.Each(volume => volume.Record.WithoutConsent());
-        return group.Each(volume => volume.Record.Setback is null ? WithoutSetback(volume.Record) : GoOn(volume, group));
+        return group.Each(volume => GoOn(volume, group));
     }
 
     private static StandbyRecord GoOn(VolumeStanding volume, VolumeGroup group)
     {
         StandbyRecord record = volume.Record;
+        if (record.Setback is null) return WithoutSetback(record);
         if (volume.CurrentPrimaryReport!.HasFolder) return Epochs.FromFolder(record, record.Primary);
         StandbyRecord next = WithoutSetback(record) with { Reached = null, Protected = null, HasCopy = false, LateSince = null };
         return WithMount(next, volume, group);
@@ -141,8 +178,9 @@ internal static class HistoryRules
     private static StandbyRecord? NotePosition(VolumeStanding volume, VolumeGroup group)
     {
         StandbyRecord record = volume.Record;
-        bool isDue = volume.Watch.NotedAt is not { } noted || group.Now - noted > StandbyLimits.LateAfterSeconds;
-        if (!isDue) return null;
+        long? age = group.Now - volume.Watch.NotedAt;
+        bool isRecent = age <= StandbyLimits.LateAfterSeconds;
+        if (isRecent) return null;
 
         SnapshotPlace? tip = volume.PrimaryTip;
         bool isPresent = tip?.Snapshot.Epoch == record.Epoch && !volume.History.IsForked(tip);

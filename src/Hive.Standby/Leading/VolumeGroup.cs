@@ -45,8 +45,16 @@ public sealed record VolumeStanding(string Name, StandbyRecord Record, IReadOnly
     public ReplicaReport? LastPrimaryReport => ReportOf(Record.Primary);
 
     /// <summary>A broken image is broken under any record. Whether data is missing depends on the present one.</summary>
-    public bool IsAiling =>
-        LastPrimaryReport is { IsBroken: true } || CurrentPrimaryReport is { IsLost: true } || Record.Setback is not null;
+    public bool IsAiling
+    {
+        get
+        {
+            bool isBroken = LastPrimaryReport is { IsBroken: true };
+            bool isLost = CurrentPrimaryReport is { IsLost: true };
+            bool wentBack = Record.Setback is not null;
+            return isBroken || isLost || wentBack;
+        }
+    }
 
     /// <summary>True if the primary's mount is the present branch.</summary>
     internal bool IsAdmitted => CurrentPrimaryReport is { IsServing: true, Mount: { } mount } && Record.Admits(mount);
@@ -64,8 +72,12 @@ public sealed record VolumeStanding(string Name, StandbyRecord Record, IReadOnly
 
     public ReplicaReport? ReportOf(string? node) => node is null ? null : Reports.GetValueOrDefault(node);
 
-    public ReplicaReport? CurrentReportOf(string? node) =>
-        ReportOf(node) is { } report && report.Record?.Serial == Record.Serial ? report : null;
+    public ReplicaReport? CurrentReportOf(string? node)
+    {
+        ReplicaReport? report = ReportOf(node);
+        bool isCurrent = report?.Record?.Serial == Record.Serial;
+        return isCurrent ? report : null;
+    }
 
     /// <summary>The snapshot with which a node could take over. Returns null if it has none, or does not answer.</summary>
     public SnapshotId? NewestOn(string? node) => SnapshotsOn(node).LastOrDefault();
@@ -79,7 +91,8 @@ public sealed record VolumeStanding(string Name, StandbyRecord Record, IReadOnly
         SnapshotPlace place = Locate(node, snapshot);
         bool isOfEpoch = snapshot.Epoch == Record.Epoch || snapshot == Record.Base;
         if (!isOfEpoch || History.IsForked(place)) return false;
-        return Record.Protected is not { } confirmed || !History.Lacks(place, confirmed);
+        if (Record.Protected is not { } confirmed) return true;
+        return !History.Lacks(place, confirmed);
     }
 
     internal SnapshotPlace Locate(string node, SnapshotId snapshot) => History.Locate(snapshot, ReportOf(node)?.LabelOf(snapshot));
@@ -89,16 +102,21 @@ public sealed record VolumeStanding(string Name, StandbyRecord Record, IReadOnly
         Mutant == StandbyMutant.OldCopyGetsNewStamp ? snapshot : History.FindLastShared(Locate(node, snapshot));
 
     /// <summary>Finds the moment up to which the primary's files have all writes. Returns null if none is known.</summary>
-    internal SnapshotId? FindLastSharedByPrimary() =>
-        LastPrimaryReport is { IsServing: true } && PrimaryTip is { } tip ? History.FindLastShared(tip) : null;
+    internal SnapshotId? FindLastSharedByPrimary()
+    {
+        if (LastPrimaryReport is not { IsServing: true }) return null;
+        return PrimaryTip is { } tip ? History.FindLastShared(tip) : null;
+    }
 
     /// <inheritdoc cref="VolumeHistory.IsStray"/>
     internal IEnumerable<SnapshotId> StraysOn(string node) =>
         SnapshotsOn(node).Where(snapshot => History.IsStray(node, snapshot, ReportOf(node)!.LabelOf(snapshot)));
 
-    internal SnapshotId[] SnapshotsOn(string? node) => ReportOf(node) is { IsBroken: false, HasFolder: false } report
-        ? [.. report.Snapshots.Where(snapshot => snapshot.Epoch >= Record.Origin)]
-        : [];
+    internal SnapshotId[] SnapshotsOn(string? node)
+    {
+        if (ReportOf(node) is not { IsBroken: false, HasFolder: false } report) return [];
+        return [.. report.Snapshots.Where(snapshot => snapshot.Epoch >= Record.Origin)];
+    }
 }
 
 /// <summary>Volumes that share pods and their primary. They have one standby, and move together.</summary>
@@ -122,7 +140,15 @@ public sealed record VolumeGroup(IReadOnlyList<VolumeStanding> Volumes, IReadOnl
     public NodeStanding PrimaryNode => NodeOf(Volumes[0].Record.Primary);
 
     /// <summary>Null unless all volumes have the same standby.</summary>
-    public string? Standby => Volumes.Select(volume => volume.Record.Standby).Distinct().ToArray() is [var only] ? only : null;
+    public string? Standby
+    {
+        get
+        {
+            string? first = Volumes[0].Record.Standby;
+            bool isCommon = Volumes.All(volume => volume.Record.Standby == first);
+            return isCommon ? first : null;
+        }
+    }
 
     public string? Target => Volumes.Select(volume => volume.Record.Target).FirstOrDefault(node => node is not null);
 
@@ -141,6 +167,7 @@ public sealed record VolumeGroup(IReadOnlyList<VolumeStanding> Volumes, IReadOnl
     internal StandbyRecord[]? TryEach(Func<VolumeStanding, StandbyRecord?> rule)
     {
         StandbyRecord?[] changed = [.. Volumes.Select(rule)];
-        return changed.All(record => record is null) ? null : [.. changed.Zip(Volumes, (record, volume) => record ?? volume.Record)];
+        if (changed.All(record => record is null)) return null;
+        return [.. changed.Zip(Volumes, (record, volume) => record ?? volume.Record)];
     }
 }

@@ -9,14 +9,17 @@ internal sealed class StandbyMove(StandbyClaim claim)
     public async Task MoveAsync(string node)
     {
         StandbyRecord before = await claim.ReadRecordAsync();
-        if (before.Primary != node && before.Target != node)
+        bool isOrdered = before.Primary == node || before.Target == node;
+        if (!isOrdered)
         {
             await CheckAsync(node);
             await claim.UpdateAsync(record => claim.DemandSettled(record) with { Target = node });
             claim.Reporter.Say($"copying {claim.Name} to {node}. Its pods stop only for the last changes");
         }
-        StandbyRecord? after = await claim.CompleteChangeAsync(record => record?.Target is null && !IsBeingPromoted(record));
-        if (after?.Primary != node || after.LastFailover != before.LastFailover)
+        StandbyRecord? after = await claim.CompleteChangeAsync(HasMoveEnded);
+        bool hasArrived = after?.Primary == node;
+        bool hasFailedOver = after?.LastFailover != before.LastFailover;
+        if (!hasArrived || hasFailedOver)
         {
             string why = ShellCommand.Cite($"hive why -n {claim.Namespace}");
             throw new VolumeFailure($"the move has not ended in order, and {claim.Name} is on {after?.Primary}; ask {why}");
@@ -37,14 +40,15 @@ internal sealed class StandbyMove(StandbyClaim claim)
     /// <param name="node">The node that the user expects, or null.</param>
     public async Task<StandbyProblem> FindOfferAsync(string? node)
     {
-        if ((await claim.ReadRecordAsync()).Problem is not { StopsPods: true } problem)
+        StandbyRecord record = await claim.ReadRecordAsync();
+        if (record.Problem is not { StopsPods: true } problem)
         {
             throw new VolumeFailure($"{claim.Name} does not wait for a failover; `hive volume move` moves it without a loss");
         }
         if (problem.Offer is null) throw new VolumeFailure($"no copy of {claim.Name} can be accepted: {problem.Text}");
-        return (node ?? problem.Offer) == problem.Offer
-            ? problem
-            : throw new VolumeFailure($"the newest copy of {claim.Name} is on {problem.Offer}, and not on {node}");
+        bool isExpected = node is null || node == problem.Offer;
+        if (!isExpected) throw new VolumeFailure($"the newest copy of {claim.Name} is on {problem.Offer}, and not on {node}");
+        return problem;
     }
 
     public async Task AcceptAsync(StandbyProblem shown)
@@ -52,21 +56,28 @@ internal sealed class StandbyMove(StandbyClaim claim)
         await claim.UpdateAsync(record => record.Problem == shown
             ? record.WithConsent(shown)
             : throw new VolumeFailure($"the state of {claim.Name} has changed meanwhile; repeat this command"));
-        StandbyRecord? after = await claim.CompleteChangeAsync(record => record?.Accepted is null && !IsBeingPromoted(record));
-        if (after is { Problem: { StopsPods: true } problem } && (after.Setback is not null || after.Primary != shown.Offer))
+        StandbyRecord? after = await claim.CompleteChangeAsync(HasConsentEnded);
+        bool isOnAcceptedCopy = after is { Setback: null } && after.Primary == shown.Offer;
+        if (!isOnAcceptedCopy && after?.Problem is { StopsPods: true } problem)
         {
             throw new VolumeFailure($"the state of {claim.Name} has changed meanwhile, so it still waits: {problem.Text}");
         }
         claim.Reporter.Say($"{claim.Name} is on {after?.Primary}");
     }
 
+    private static bool HasMoveEnded(StandbyRecord? record) => record?.Target is null && !IsBeingPromoted(record);
+
+    private static bool HasConsentEnded(StandbyRecord? record) => record?.Accepted is null && !IsBeingPromoted(record);
+
     private static bool IsBeingPromoted(StandbyRecord? record) => record is { IsStarted: false, Base: not null };
 
     private async Task CheckAsync(string node)
     {
         await claim.CheckPodsAsync();
-        Pod[] pods = await claim.Objects.UsersAsync((await claim.ReadAsync()).Claim);
-        if (NodeFit.Obstacle(await claim.Objects.GetAsync<Node>("", node), pods) is { } obstacle)
+        (PersistentVolumeClaim stored, _) = await claim.ReadAsync();
+        Pod[] pods = await claim.Objects.UsersAsync(stored);
+        Node target = await claim.Objects.GetAsync<Node>("", node);
+        if (NodeFit.Obstacle(target, pods) is { } obstacle)
         {
             throw new VolumeFailure($"{obstacle}; change that, or choose another node");
         }
