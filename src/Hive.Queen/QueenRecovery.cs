@@ -20,7 +20,11 @@ namespace Hive.Queen;
 /// <param name="Damage">What is missing in its own log. Null if the log is complete.</param>
 public sealed record RecoveryPlan(
     LogIndex LastIndex, Term LastTerm, WallTime LastAt, Revision Revision, Revision GoesOnAt,
-    ImmutableArray<QueenMember> Forgotten, string? Damage);
+    ImmutableArray<QueenMember> Forgotten, string? Damage)
+{
+    /// <summary>False while an upgrade is unfinished. Members of the earlier release could not join a cluster with an epoch.</summary>
+    public bool BeginsEpoch { get; init; }
+}
 
 /// <summary>
 /// Recovery after most members were lost for ever. One survivor becomes the only member, with all
@@ -43,7 +47,7 @@ public static class QueenRecovery
 
     /// <summary>
     /// Makes this member the only one of its cluster, in one durable write. It must not be running.
-    /// That begins an epoch, so the other members stop when they reach this one. Add new members
+    /// If that begins an epoch, the other members stop when they reach this one. Add new members
     /// afterwards.
     /// </summary>
     /// <exception cref="QueenStartException">Its directory holds no state, none that can be opened,
@@ -54,7 +58,7 @@ public static class QueenRecovery
         (RecoveryPlan plan, Member self, Stamp last, ClusterEpoch known) = Survey(storage, options, now);
         bool made = Raft.Membership.TryCreate([self with { Kind = MemberKind.Voter, Outgoing = false }], out Raft.Membership alone);
         Invariant.Check(made);
-        alone = alone.InEpoch(known.Next(now));
+        if (plan.BeginsEpoch) alone = alone.InEpoch(known.Next(now));
         Journal.Journal journal = storage.Journal;
         // Use a new term. So an entry that a lost leader made at this index can never be mistaken for this one.
         Term term = journal.HardState.Term.Next;
@@ -112,8 +116,13 @@ public static class QueenRecovery
             journal.LastIndex, lastTerm, last.Wall, revision, RevisionAdvance.Past(revision, last.Wall, now),
             [.. MemberAttributes.Describe(known).Where(m => m.Id != options.Self)], damage);
         ClusterEpoch[] epochs = [newest.Epoch, storage.RememberedEpoch, DismissalFile.Read(options.Disk)?.LaterEpoch ?? default];
-        return (plan, self, last, epochs.Max());
+        bool beginsEpoch = epochs.Max() != default || !known.Members.Any(IsOfEarlierRelease);
+        return (plan with { BeginsEpoch = beginsEpoch }, self, last, epochs.Max());
     }
+
+    /// <summary>A member that has not run yet has announced no level.</summary>
+    private static bool IsOfEarlierRelease(Member member) =>
+        MemberAttributes.Decode(member.Attributes).Entries is > 0 and < (byte)FormatLevel.Histories;
 
     /// <summary>
     /// Applies the entry in the same way as the member will when it starts. All of its entries

@@ -32,6 +32,23 @@ public class RecoveryTests
         Assert.Single(cluster[leader].Status.Members);
     }
 
+    [Theory]
+    [InlineData(FormatLevel.Sessions, false)]
+    [InlineData(FormatLevel.Histories, true)]
+    public async Task Recovery_begins_an_epoch_only_if_all_members_can_read_it(FormatLevel ofLastMember, bool beginsEpoch)
+    {
+        await using LocalCluster cluster = await LocalCluster.StartAsync(3, start: false);
+        cluster.OptionsOf = (at, options) => options with { HeldLevel = _ => at == 2 ? ofLastMember : null };
+        for (int i = 0; i < 3; i++) await cluster.StartMemberAsync(i);
+        await cluster.UntilAnnouncedAsync();
+        for (int i = 0; i < 3; i++) await cluster.KillAsync(i);
+
+        RecoveryPlan plan = QueenRecovery.KeepOnly(OptionsOf(cluster, 0), Now);
+
+        using var storage = Storage.QueenStorage.OpenRemains(OptionsOf(cluster, 0));
+        Assert.Equal((beginsEpoch, beginsEpoch), (plan.BeginsEpoch, storage.RememberedEpoch != default));
+    }
+
     [Fact]
     public async Task Recovered_member_never_reuses_a_revision()
     {

@@ -17,6 +17,7 @@ internal static class UpgradeCommand
         .Append((Name: "service", Scene: new Scene(Programs.Last, 1, ServiceScene.RunAsync)))
         .Append((Name: "workloads", Scene: new Scene("e58f03fe", 1, WorkloadScene.RunAsync, Queens: 1)))
         .Append((Name: "moves", Scene: new Scene(Programs.Last, 0, MoveScene.RunAsync)))
+        .Append((Name: "returns", Scene: new Scene(Programs.Last, 2, ReturnScene.RunAsync)))
         .Append((Name: "unrecorded", Scene: new Scene("e58f03fe", 0, MoveScene.UpgradeUnrecordedAsync)))
         .ToDictionary(entry => entry.Name, entry => entry.Scene);
 

@@ -110,9 +110,14 @@ internal static class RecoverCommand
 
             Writes that the other queens acknowledged are lost if they had not reached {self.Name}. Their number is unknown.
             Writes that were never acknowledged may become visible. Older watches and lists get the error that their revision is compacted, and start again.
-            The other queens stop as soon as they reach {self.Name}, also if they work now, and keep their data.
-            Until then they can acknowledge writes that this cluster will lack.
+            {DescribeOthers(self, plan)}
 
             """;
     }
+
+    private static string DescribeOthers(QueenEntry self, RecoveryPlan plan) => plan.BeginsEpoch
+        ? $"The other queens stop as soon as they reach {self.Name}, also if they work now, and keep their data.\n"
+            + "Until then they can acknowledge writes that this cluster will lack."
+        : "Make sure that the other queens never start again with their old data: they would form a second cluster with the same name.\n"
+            + "Hive cannot stop them, because not all queens were upgraded.";
 }
