@@ -29,16 +29,21 @@ internal sealed record Arguments
     /// <summary>For the table of mutants: how many times each must be found, with different seeds.</summary>
     public int Trials { get; init; } = 5;
 
-    public RunOptions Options(ulong seed) => new RunOptions(seed, Mutant, Without, Length) is var options && Mutant != Mutant.None
-        ? options
-        : options with { Scenario = Scenario };
+    public RunOptions Options(ulong seed) => Options(seed, Mutant);
+
+    /// <summary>A mutant runs in its own scenario, unless another one is named.</summary>
+    public RunOptions Options(ulong seed, Mutant mutant)
+    {
+        var options = new RunOptions(seed, mutant, Without, Length);
+        return Scenario == default ? options : options with { Scenario = Scenario };
+    }
 
     /// <summary>The command that repeats this run.</summary>
     public static string CommandFor(RunOptions options)
     {
         string command = $"dotnet run --project tests/Hive.Simulation -c Release -- --seed {options.Seed}";
         if (options.Mutant != Mutant.None) command += $" --mutant {options.Mutant}";
-        else if (options.Scenario != default) command += $" --scenario {options.Scenario}";
+        if (options.Scenario != Mutations.ScenarioOf(options.Mutant)) command += $" --scenario {options.Scenario}";
         // Without spaces, because a shell would split the argument at them.
         if (options.Without != Faults.None)
         {

@@ -77,6 +77,9 @@ internal sealed class Cluster : IMemberWatcher
     /// <summary>Called when a member has started.</summary>
     public event Action<SimMember>? CameUp;
 
+    /// <summary>Called when a member has replaced its state by the leader's snapshot.</summary>
+    public event Action<SimMember>? Installed;
+
     /// <summary>Called when a member was elected.</summary>
     public event Action<SimMember>? Elected;
 
@@ -276,5 +279,6 @@ internal sealed class Cluster : IMemberWatcher
     void IMemberWatcher.Installed(SimMember member, LogIndex index)
     {
         if (ForkWatcher is null) _committed.Installed(member, index);
+        Installed?.Invoke(member);
     }
 }

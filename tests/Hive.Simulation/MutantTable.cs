@@ -27,7 +27,7 @@ internal static class MutantTable
         {
             while (work.TryDequeue(out var next))
             {
-                var trial = UntilNoticed(next.Mutant, next.From, limit);
+                var trial = UntilNoticed(arguments.Options(next.From, next.Mutant), limit);
                 done.Add(trial);
                 Console.Error.WriteLine(
                     $"{trial.Mutant}: {trial.Seeds?.ToString(CultureInfo.InvariantCulture) ?? "not noticed"} {trial.Promise}");
@@ -44,7 +44,7 @@ internal static class MutantTable
     }
 
     /// <summary>Whether a mutant is found within this many seeds.</summary>
-    public static bool IsNoticed(Mutant mutant, ulong from, int limit) => UntilNoticed(mutant, from, limit).Seeds is not null;
+    public static bool IsNoticed(Mutant mutant, ulong from, int limit) => UntilNoticed(new RunOptions(from, mutant), limit).Seeds is not null;
 
     private static bool Row(Mutant mutant, Trial[] trials)
     {
@@ -59,15 +59,16 @@ internal static class MutantTable
         return killed;
     }
 
-    private static Trial UntilNoticed(Mutant mutant, ulong from, int limit)
+    private static Trial UntilNoticed(RunOptions first, int limit)
     {
+        (Mutant mutant, ulong from) = (first.Mutant, first.Seed);
         for (int i = 0; i < limit; i++)
         {
-            var result = Simulation.Run.Execute(new RunOptions(from + (ulong)i, mutant));
+            var result = Simulation.Run.Execute(first with { Seed = from + (ulong)i });
             // Only a named promise or an invariant of production code counts. A crash does not, nor an error that also happens
             // without the bug.
             if (result.Broken is null or RunResult.Crashed) continue;
-            if (Simulation.Run.Execute(new RunOptions(from + (ulong)i) { Scenario = Mutations.ScenarioOf(mutant) }).Broken is { } anyway)
+            if (Simulation.Run.Execute(result.Options with { Mutant = Mutant.None }).Broken is { } anyway)
             {
                 Console.Error.WriteLine($"seed {from + (ulong)i} breaks {anyway} without {mutant}");
             }

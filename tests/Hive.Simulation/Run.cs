@@ -31,6 +31,9 @@ internal enum Scenario
 
     /// <summary>The cluster of <see cref="Pods"/> runs a database on volumes of the class <c>standby</c>.</summary>
     Standby,
+
+    /// <summary>Each machine has a queen of <see cref="Returns"/> and a drone of <see cref="Standby"/>, and goes back as a whole.</summary>
+    Machines,
 }
 
 /// <summary>The options of a run.</summary>
@@ -88,7 +91,7 @@ internal static class Run
             Scenario.Slow => new SlowRun(options),
             Scenario.Sessions => new Renewals.SessionsRun(options),
             Scenario.Pods => new PodsRun(options),
-            Scenario.Standby => new Failovers.StandbyRun(options),
+            Scenario.Standby or Scenario.Machines => new Failovers.StandbyRun(options),
             Scenario.Returns => new Returns.ReturnsRun(options),
             Scenario.Stalls => new StallsRun(options),
             _ => new QueensRun(options),

@@ -21,6 +21,8 @@ internal sealed class DatabaseOwner(PodsWorld world, SimRandom random)
 
     public PersistentVolume[] Volumes => [.. world.Witness.View.All<PersistentVolume>().Select(stored => stored.Value)];
 
+    public bool HasVolumes => Volumes.Length == _claims.Length && world.Witness.View.Find<Deployment>(Space, Name) is not null;
+
     public StandbyRecord[] Records => [.. Volumes.Select(volume => StandbyStorage.RecordOf(volume)!)];
 
     public async Task RunAsync()

@@ -5,6 +5,7 @@ using Hive.Objects.Contracts;
 using Hive.Platform.Loops;
 using Hive.Simulation.Pods;
 using Hive.Simulation.Pods.Drones;
+using Hive.Simulation.Pods.Queens;
 using Hive.Simulation.World;
 using Hive.Standby;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -18,12 +19,13 @@ internal sealed class StandbyLeaders(PodsWorld world, SimRandom random) : IStand
     private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(60);
 
     private readonly DronePorts _ports = new(world, random.Fork());
+    private ApiServer? _api;
     private Term? _led;
 
     /// <summary>The number of orders and reports in all calls.</summary>
     public long Messages { get; private set; }
 
-    public StandbyServices Services =>
+    private StandbyServices Services =>
         new(world.Queen, world.Api.Storage, world.Api.Store, world.Api.Remover, this, world.Time, NullLogger.Instance)
         {
             Mutant = world.Plan.Mutant == Mutant.OldCopyGetsNewStamp ? StandbyMutant.OldCopyGetsNewStamp : StandbyMutant.None,
@@ -32,6 +34,7 @@ internal sealed class StandbyLeaders(PodsWorld world, SimRandom random) : IStand
     /// <summary>Starts the loop of a new leader.</summary>
     public void Tick()
     {
+        if (_api != world.Api) StartApi();
         if (world.AreQueensAway) _led = null;
         if (world.AreQueensAway || world.Log.Leader is null || _led == world.Log.Term) return;
         _led = world.Log.Term;
@@ -56,7 +59,14 @@ internal sealed class StandbyLeaders(PodsWorld world, SimRandom random) : IStand
         primary.Host, IsReached, SnapshotTimeout,
         volumes => volumes.Find(folder)?.TrySnapshotAsync(cancellation) ?? Task.FromResult<SnapshotId?>(null));
 
-    private static bool IsReached(SimDrone drone) => !drone.IsCutOff && !drone.IsClosedToLeader;
+    /// <summary>A drone refuses the calls of another epoch.</summary>
+    private bool IsReached(SimDrone drone) => !drone.IsCutOff && !drone.IsClosedToLeader && drone.Disk.History.Epoch == world.Log.Epoch;
+
+    private void StartApi()
+    {
+        (_api, _led) = (world.Api, null);
+        _api.PrepareWritesBy(new RolloutSnapshots(Services));
+    }
 
     private ReplicaReport Mutate(ReplicaReport report) => world.Plan.Mutant switch
     {
@@ -69,7 +79,8 @@ internal sealed class StandbyLeaders(PodsWorld world, SimRandom random) : IStand
     {
         var keeper = new StandbyKeeper(Services, term, LoopRun.Unsupervised(world.Time, CancellationToken.None));
         int deposedRounds = world.Has(Faults.DeposedWrites) ? random.Between(1, 10) : 1;
-        while (deposedRounds > 0 && !world.AreQueensAway)
+        ApiServer api = world.Api;
+        while (deposedRounds > 0 && !world.AreQueensAway && api == world.Api)
         {
             await keeper.TryRoundAsync();
             await world.Time.After(keeper.Pause);

@@ -238,7 +238,7 @@ internal sealed class StandbyNemesis(PodsWorld world, SimRandom random)
     /// <param name="isAnnounced">True for a restore by Hive's command. The queens cannot tell a restore of their machines.</param>
     private void Restore(Stored<PersistentVolume>[] backup, bool isAnnounced)
     {
-        if (world.AreQueensAway) return;
+        if (world.AreQueensAway || world.Log.Consensus is not null) return;
         world.AreQueensAway = true;
         world.Timeline.After(RestoreTakes, () =>
         {

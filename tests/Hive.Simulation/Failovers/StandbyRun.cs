@@ -1,18 +1,19 @@
 using System.Numerics;
 using Hive.Api.Storage;
-using Hive.Features.Standby;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 using Hive.Simulation.Pods;
+using Hive.Simulation.Pods.Checkers;
 using Hive.Simulation.Pods.Drones;
 using Hive.Simulation.Pods.Queens;
+using Hive.Simulation.WholeMachines;
 using Hive.Simulation.World;
 using Hive.Store;
 
 namespace Hive.Simulation.Failovers;
 
 /// <summary>
-/// Runs one seed of the scenario "standby". After the faults, the database must serve with a current
+/// Runs one seed of the scenario "standby" or "machines". After the faults, the database must serve with a current
 /// standby, a rollout must get its snapshot, and the idle volumes must cause no work.
 /// </summary>
 internal sealed class StandbyRun : IRun
@@ -34,6 +35,9 @@ internal sealed class StandbyRun : IRun
     private readonly StandbyLeaders _leaders;
     private readonly DatabaseOwner _owner;
 
+    /// <summary>Null unless the queens are real members.</summary>
+    private readonly MachineQueens? _queens;
+
     public StandbyRun(RunOptions options)
     {
         _options = options;
@@ -47,7 +51,7 @@ internal sealed class StandbyRun : IRun
         _volumeFaults = new StandbyNemesis(_world, random.Fork());
         _leaders = new StandbyLeaders(_world, random.Fork());
         _owner = new DatabaseOwner(_world, random.Fork());
-        _world.Api.PrepareWritesBy(new RolloutSnapshots(_leaders.Services));
+        if (options.Scenario == Scenario.Machines) _queens = new MachineQueens(_world, random.Fork(), options, members, RunFor);
     }
 
     private ReplicaChecker Checker => _world.Replicas!;
@@ -62,22 +66,24 @@ internal sealed class StandbyRun : IRun
     public void Go()
     {
         SynchronizationContext.SetSynchronizationContext(null);
+        Tick();
         _nodeFaults.Start();
-        ClusterSettings settings = ClusterSettings.Defaults.With(SettingTable.EvictAfter, _world.Plan.EvictAfter);
-        _world.Log.Apply(new MutateCommand(new PutOperation(StoredSettings.Key, settings.ToJson())));
+        StoreSettings();
         foreach (SimDrone drone in _world.Drones) drone.Start();
         new LeaderLoops(_world).Start();
         _volumeFaults.Start();
         _world.Own(_owner.RunAsync());
-        Tick();
+        if (_queens is not null) StartFaultsOf(_queens);
         RunFor(_world.Plan.Length);
 
         _nodeFaults.Heal();
         _volumeFaults.Heal();
+        _queens?.Heal();
         Recover();
         if (NeedsBackup || Checker.HasCopyTakenOver) return;
         CheckRollout();
         CheckIdleness();
+        CheckShownPods();
     }
 
     public RunResult Result(string? broken, string? detail) => new(
@@ -87,6 +93,7 @@ internal sealed class StandbyRun : IRun
             ("failovers", Checker.Failovers), ("moves", Checker.Moves), ("rollbacks", Checker.Rollbacks),
             ("restored machines", Checker.Evidence.Restores), ("consents", Checker.Consents),
             ("setbacks", Checker.Setbacks), ("forks", Checker.Forks), ("containers started", _world.Running.Starts),
+            .. _queens?.Counts ?? [],
         ]);
 
     private static PodsPlan DrawPlan(SimRandom random, RunOptions options)
@@ -99,8 +106,11 @@ internal sealed class StandbyRun : IRun
         // Among many faults, a database seldom has a current standby that a restore could harm.
         bool isAboutRestores = random.OneIn(2);
         if (isAboutRestores) faults = (faults & FaultsBesideRestores(random)) | Faults.OldImages | Faults.LongOutage;
+        bool hasRealQueens = options.Scenario == Scenario.Machines;
+        if (hasRealQueens) faults &= ~MachineQueens.ReplacedFaults;
         return plan with
         {
+            GoesBack = hasRealQueens,
             HasStandby = true,
             IsAboutNodes = false,
             Drones = random.Between(2, 5),
@@ -115,34 +125,55 @@ internal sealed class StandbyRun : IRun
         .Where(fault => long.IsPow2((long)fault) && random.OneIn(5))
         .Aggregate(Faults.None, (all, one) => all | one);
 
+    private void StoreSettings()
+    {
+        ClusterSettings settings = ClusterSettings.Defaults.With(SettingTable.EvictAfter, _world.Plan.EvictAfter);
+        var put = new MutateCommand(new PutOperation(StoredSettings.Key, settings.ToJson()));
+        if (_world.Log.Consensus is not { } consensus)
+        {
+            _world.Log.Apply(put);
+            return;
+        }
+        while (_world.Log.Store.Snapshot().Get(StoredSettings.Key) is null)
+        {
+            consensus.Propose(put, _ => { });
+            RunFor(Look);
+        }
+    }
+
+    /// <summary>The first snapshot of the machines has the claims. The scenario "pods" has queens that forget claims.</summary>
+    private void StartFaultsOf(MachineQueens queens)
+    {
+        while (!_owner.HasVolumes && _timeline.Now < _world.Plan.Length) RunFor(Look);
+        if (_owner.HasVolumes) queens.StartFaults();
+    }
+
     private void Recover()
     {
         TimeSpan end = _timeline.Now + Recovery;
         RunFor(Calm);
-        while (!IsWell && !NeedsBackup)
+        do
         {
             Violation.Unless(_timeline.Now < end, "volumes-recover", DescribeRecords);
             _nodeFaults.Settle();
             _world.Own(_owner.SettleAsync());
             RunFor(Calm);
         }
-        _nodeFaults.Settle();
-        _world.Own(_owner.SettleAsync());
-        RunFor(Calm);
+        while (!IsWell && !NeedsBackup);
     }
 
     private void CheckRollout()
     {
+        Dictionary<string, BigInteger> before = [];
         foreach ((PersistentVolume volume, StandbyRecord record) in _owner.Volumes.Zip(_owner.Records))
         {
             // An idle database may have resumed on older files, and has not used them since.
             string folder = LocalStorage.FolderOf(volume)!;
             SimDrone primary = _world.Names.HolderOf(record.Primary)!;
-            Checker.Uses(primary, folder, primary.Disk.Claims.Images.LinkedFiles(folder)!.Writes);
+            before[folder] = primary.Disk.Claims.Images.LinkedFiles(folder)!.Writes;
+            Checker.Uses(primary, folder, before[folder]);
+            Checker.LedgerOf(folder).CheckStart(primary.Name, before[folder]);
         }
-        Dictionary<string, BigInteger> before = _owner.Volumes
-            .Select(volume => LocalStorage.FolderOf(volume)!)
-            .ToDictionary(folder => folder, folder => Checker.LedgerOf(folder).Seen);
         _world.Own(_owner.RollOutAsync());
         _owner.BusyClaims = 0;
         RunFor(Calm);
@@ -164,10 +195,17 @@ internal sealed class StandbyRun : IRun
         Violation.Unless(IsWell, "volumes-recover", DescribeRecords);
     }
 
+    private void CheckShownPods()
+    {
+        string[] wrong = [.. new RestChecker(_world).Containers(_world.Witness.View)];
+        Violation.Unless(wrong.Length == 0, "shown-pods-run", () => string.Join('\n', wrong));
+    }
+
     private string DescribeRecords() => string.Join('\n', _owner.Records.Select(StandbyJson.Write));
 
     private void Tick() => _timeline.After(Beat, () =>
     {
+        _queens?.Look();
         _world.Log.Tick();
         _leaders.Tick();
         Tick();
@@ -178,7 +216,7 @@ internal sealed class StandbyRun : IRun
         TimeSpan end = _timeline.Now + length;
         while (_timeline.Now < end)
         {
-            _timeline.RunUntil(_timeline.Now + Look);
+            _timeline.RunUntil(_timeline.Now + Look < end ? _timeline.Now + Look : end);
             _world.ThrowFailures();
             Checker.Evidence.Look();
             Checker.CheckKept();

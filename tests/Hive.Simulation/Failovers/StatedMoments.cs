@@ -1,5 +1,6 @@
 using System.Globalization;
 using Hive.Objects;
+using Hive.Simulation.World;
 
 namespace Hive.Simulation.Failovers;
 
@@ -8,9 +9,7 @@ internal static class StatedMoments
 {
     private const string Lead = "written after ";
 
-    private static readonly DateTimeOffset Start = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
-
-    public static TimeSpan Of(SnapshotId snapshot) => snapshot.Taken.ToDateTimeOffset() - Start;
+    public static TimeSpan Of(SnapshotId snapshot) => snapshot.Taken.ToDateTimeOffset() - Timeline.Start;
 
     /// <summary>Reads the text, as a user does. Returns null if it names no moment.</summary>
     public static TimeSpan? Of(StandbyProblem problem)
@@ -18,6 +17,6 @@ internal static class StatedMoments
         int at = problem.Text.LastIndexOf(Lead, StringComparison.Ordinal);
         if (at < 0) return null;
         string time = problem.Text[(at + Lead.Length)..].Split('.', ',', ' ')[0];
-        return DateTimeOffset.Parse(time, CultureInfo.InvariantCulture) - Start;
+        return DateTimeOffset.Parse(time, CultureInfo.InvariantCulture) - Timeline.Start;
     }
 }

@@ -14,7 +14,6 @@ internal sealed class MemberClock(Timeline timeline, int ratePerMille)
     /// </summary>
     public const int Slowest = 889, Right = 1000, Fastest = 1111;
 
-    private static readonly long Epoch = new DateTime(2030, 1, 1, 0, 0, 0, DateTimeKind.Utc).Ticks;
     private TimeSpan _setAt;
     private TimeSpan _shownThen;
     private int _ratePerMille = ratePerMille;
@@ -24,7 +23,7 @@ internal sealed class MemberClock(Timeline timeline, int ratePerMille)
 
     public TimeSpan Monotonic => _shownThen + (timeline.Now - _setAt) * _ratePerMille / 1000;
 
-    public ClockReading Read() => new(Monotonic, new WallTime(Epoch + (timeline.Now + WallOffset).Ticks));
+    public ClockReading Read() => new(Monotonic, new WallTime(Timeline.Start.Ticks + (timeline.Now + WallOffset).Ticks));
 
     /// <summary>The machine reboots, so its monotonic clock starts again at zero.</summary>
     public void Restart() => (_setAt, _shownThen) = (timeline.Now, TimeSpan.Zero);

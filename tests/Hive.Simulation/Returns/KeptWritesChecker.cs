@@ -22,7 +22,10 @@ internal sealed class KeptWritesChecker
     public void Applied(SimMember member, Entry entry, ReadOnlyMemory<byte> command)
     {
         if (command.IsEmpty || !CommandCodec.TryDecode(command, out Command? decoded)) return;
-        if (decoded is MutateCommand { Operation: PutOperation put }) ListOf(_recent, member).Add((entry.Index, put.Key.ToArray()));
+        if (decoded is MutateCommand { Operation: PutOperation put } && Writers.IsOwnKey(put.Key.Span))
+        {
+            ListOf(_recent, member).Add((entry.Index, put.Key.ToArray()));
+        }
         if (decoded is not BatchCommand batch) return;
         foreach (ReadOnlyMemory<byte> inner in batch.Commands) Applied(member, entry, inner);
     }

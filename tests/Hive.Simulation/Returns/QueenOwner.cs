@@ -16,13 +16,16 @@ internal sealed class QueenOwner(Timeline timeline, Trace trace, SimRandom rando
 {
     private const int MostMachines = 9, FrozenSegment = -1;
 
-    private readonly List<Dictionary<MemberId, (string Name, SimFile File)[]>> _snapshots = [];
+    private readonly List<Snapshots> _snapshots = [];
     private readonly HashSet<SimMember> _switchedOff = [];
     private readonly HashSet<SimMember> _discarded = [];
     private readonly List<Action> _actions = [];
     private Action? _resume;
     private TimeSpan _pace;
     private bool _isOver;
+
+    /// <summary>Null if the machines run only queens.</summary>
+    public IMachineGuests? Guests { get; init; }
 
     public int Restores { get; private set; }
 
@@ -35,15 +38,20 @@ internal sealed class QueenOwner(Timeline timeline, Trace trace, SimRandom rando
     /// <summary>True if a machine has gone back, or has lost its folder, since <see cref="LatestEpoch"/> began.</summary>
     public bool HasLostDataInLatestEpoch { get; private set; }
 
+    /// <summary>Pods and volumes need more time than queens to react to an action.</summary>
+    private int Slowness => Guests is null ? 1 : 7;
+
     private SimMember[] Machines => [.. cluster.Members.Where(machine => !_discarded.Contains(machine) && !IsFrozen(machine))];
 
     public void Start()
     {
-        Action[] optional = [RestoreSome, RestoreSome, FreezeSome, Join, Join, Remove, SwitchOffSome, Recover, EmptyFolder];
+        List<Action> optional = [RestoreSome, RestoreSome, FreezeSome, Join, Join, Remove, SwitchOffSome, Recover];
+        // The checkers of the guests need a cluster that has its objects.
+        if (Guests is null) optional.Add(EmptyFolder);
         _actions.AddRange([TakeSnapshots, SwitchOnSome, .. optional.Where(_ => random.OneIn(2))]);
         // A single machine is of interest only if others join it.
         if (Machines.Length == 1) _actions.AddRange([Join, Join, RestoreSome]);
-        _pace = TimeSpan.FromMilliseconds(random.Pick([1000, 3000, 6000]));
+        _pace = TimeSpan.FromMilliseconds(random.Pick([1000, 3000, 6000])) * Slowness;
         timeline.After(random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(4)), () =>
         {
             TakeSnapshots();
@@ -65,8 +73,9 @@ internal sealed class QueenOwner(Timeline timeline, Trace trace, SimRandom rando
         SimMember[] machines = [.. Machines.OrderByDescending(machine => machine.Core?.Raft.LastIndex)];
         foreach (SimMember machine in machines)
         {
-            SwitchOff(machine);
-            machine.Clock.WallOffset = TimeSpan.FromDays(2);
+            StopQueen(machine);
+            // A clock may have jumped ahead at an earlier recovery. The clocks of machines with guests never jump.
+            if (Guests is null) machine.Clock.WallOffset = TimeSpan.FromDays(2);
         }
         return machines.FirstOrDefault(TryRecover);
     }
@@ -89,8 +98,11 @@ internal sealed class QueenOwner(Timeline timeline, Trace trace, SimRandom rando
         _ => [random.Pick(Machines)],
     };
 
-    private void TakeSnapshots() => _snapshots.Add(Machines.ToDictionary(
-        machine => machine.Id, machine => machine.Disk.Files.Select(name => (name, machine.Disk[name].Copy())).ToArray()));
+    private void TakeSnapshots()
+    {
+        static (string, SimFile)[] CopyFiles(SimMember machine) => [.. machine.Disk.Files.Select(name => (name, machine.Disk[name].Copy()))];
+        _snapshots.Add(new Snapshots(Machines.ToDictionary(machine => machine.Id, CopyFiles), Guests?.TakeSnapshots()));
+    }
 
     private void RestoreSome()
     {
@@ -98,8 +110,9 @@ internal sealed class QueenOwner(Timeline timeline, Trace trace, SimRandom rando
         foreach (SimMember machine in Some())
         {
             if (random.OneIn(4)) snapshot = random.Pick(_snapshots);
-            if (!snapshot.TryGetValue(machine.Id, out var files)) continue;
+            if (!snapshot.Files.TryGetValue(machine.Id, out var files)) continue;
             Restores++;
+            snapshot.Guests?.Restore(machine.Id, hasMemory: false);
             Replace(machine, machine.Disk.Files, files);
         }
     }
@@ -128,12 +141,17 @@ internal sealed class QueenOwner(Timeline timeline, Trace trace, SimRandom rando
     private void FreezeSome()
     {
         if (_resume is not null) return;
-        TimeSpan length = random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(12));
+        TimeSpan length = random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(12) * Slowness);
+        IGuestSnapshots? guests = Guests?.TakeSnapshots();
         (SimMember Frozen, SimMember Future)[] pairs = [.. Some().Where(machine => machine.IsUp).Select(one => (one, Freeze(one, length)))];
         Action resume = _resume = () =>
         {
             _resume = null;
-            foreach ((SimMember frozen, SimMember future) in pairs) Resume(frozen, future);
+            foreach ((SimMember frozen, SimMember future) in pairs)
+            {
+                guests?.Restore(frozen.Id, hasMemory: true);
+                Resume(frozen, future);
+            }
         };
         timeline.After(length, () =>
         {
@@ -157,7 +175,7 @@ internal sealed class QueenOwner(Timeline timeline, Trace trace, SimRandom rando
     {
         trace.Event("resume", frozen.Id.Value, 0, 0);
         Resumes++;
-        SwitchOff(future);
+        StopQueen(future);
         _discarded.Add(future);
         _switchedOff.Remove(future);
         kept.Forget(future);
@@ -180,7 +198,9 @@ internal sealed class QueenOwner(Timeline timeline, Trace trace, SimRandom rando
         if (AnyLeader() is not { } leader) return;
         MemberId id = random.Pick(leader.Membership.Members).Id;
         trace.Event("remove", id.Value, leader.Id.Value, 0);
-        if (id != leader.Id && random.OneIn(2)) SwitchOff(Machines.First(machine => machine.Id == id));
+        bool isDead = id != leader.Id && random.OneIn(2);
+        if (isDead) SwitchOff(Machines.First(machine => machine.Id == id));
+        if (isDead) Guests?.Remove(id);
         Change(leader, new RemoveMember(id));
     }
 
@@ -197,7 +217,9 @@ internal sealed class QueenOwner(Timeline timeline, Trace trace, SimRandom rando
     private void Recover()
     {
         SimMember survivor = random.Pick(Machines);
-        foreach (SimMember machine in random.OneIn(4) ? [survivor] : Machines) SwitchOff(machine);
+        SimMember[] dead = random.OneIn(4) ? [] : [.. Machines.Where(machine => machine != survivor)];
+        foreach (SimMember machine in dead) SwitchOff(machine);
+        StopQueen(survivor);
         TryRecover(survivor);
         SwitchOn(survivor);
     }
@@ -242,6 +264,12 @@ internal sealed class QueenOwner(Timeline timeline, Trace trace, SimRandom rando
 
     private void SwitchOff(SimMember machine)
     {
+        StopQueen(machine);
+        Guests?.SwitchOff(machine.Id);
+    }
+
+    private void StopQueen(SimMember machine)
+    {
         machine.Crash();
         machine.IsRetired = true;
         _switchedOff.Add(machine);
@@ -252,5 +280,8 @@ internal sealed class QueenOwner(Timeline timeline, Trace trace, SimRandom rando
         machine.IsRetired = false;
         _switchedOff.Remove(machine);
         machine.Start();
+        Guests?.SwitchOn(machine.Id);
     }
+
+    private sealed record Snapshots(Dictionary<MemberId, (string Name, SimFile File)[]> Files, IGuestSnapshots? Guests);
 }

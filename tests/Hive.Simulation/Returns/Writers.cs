@@ -15,9 +15,14 @@ internal sealed class Writers(Timeline timeline, SimRandom random, Cluster clust
 
     public bool IsPaused { get; set; }
 
+    public TimeSpan LongestPause { get; init; } = TimeSpan.FromMilliseconds(150);
+
     public int Acknowledged => _acknowledged.Count;
 
-    public void Start() => timeline.After(random.Between(TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(150)), () =>
+    /// <summary>No other client writes or deletes these keys.</summary>
+    public static bool IsOwnKey(ReadOnlySpan<byte> key) => key.StartsWith("w"u8);
+
+    public void Start() => timeline.After(random.Between(TimeSpan.FromMilliseconds(5), LongestPause), () =>
     {
         if (!IsPaused) Write();
         Start();

@@ -14,6 +14,9 @@ internal sealed class Timeline
     private int _count;
     private long _order;
 
+    /// <summary>What a right wall clock shows when a run begins.</summary>
+    public static DateTimeOffset Start { get; } = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
     public TimeSpan Now { get; private set; }
 
     /// <summary>The number of executed events.</summary>

@@ -1,0 +1,136 @@
+using Hive.Queen;
+using Hive.Queen.Core;
+using Hive.Simulation.Machines;
+using Hive.Simulation.Pods;
+using Hive.Simulation.Pods.Queens;
+using Hive.Simulation.Pods.Rollbacks;
+using Hive.Simulation.World;
+using Hive.Store;
+
+namespace Hive.Simulation.WholeMachines;
+
+/// <summary>
+/// Runs the API server and the controllers on one of the real members that lead. Their store has exactly
+/// the entries of that member. A leader of another history or epoch serves only after a pause.
+/// </summary>
+internal sealed class ServingLeader : IConsensus
+{
+    private readonly PodsWorld _world;
+    private readonly Cluster _cluster;
+    private readonly IReadOnlyList<ControlMember> _controls;
+    private readonly StateTree _tree;
+    private readonly Dictionary<StateNode, Ancestry> _ancestries = [];
+    private readonly List<Action<CoreAnswer>> _waiting = [];
+    private StateNode _state;
+    private Office? _office;
+    private TimeSpan _servedUntil;
+
+    public ServingLeader(PodsWorld world, Cluster cluster, IReadOnlyList<ControlMember> controls)
+    {
+        (_world, _cluster, _controls) = (world, cluster, controls);
+        _tree = new StateTree(cluster);
+        _state = _tree.Root;
+        _ancestries[_state] = Ancestry.Empty;
+        _tree.Applied += (member, state) =>
+        {
+            if (member == Member && state.Parent == _state) Follow(state);
+        };
+    }
+
+    /// <summary>How often the drones got a leader that lacks acknowledged writes.</summary>
+    public int Rollbacks { get; private set; }
+
+    public LogTime Now => Member?.Core!.Raft.Now.Log ?? _world.Log.Store.LastStamp.Log;
+
+    /// <summary>Null while no process serves.</summary>
+    private SimMember? Member => _office is { } office && office.Member.Life == office.Life ? office.Member : null;
+
+    public void Propose(Command command, Action<CoreAnswer> answered) => Call(answered, (member, done) => member.Propose(command, done));
+
+    public void Ask(Func<ulong, QueenInput> request, Action<CoreAnswer> answered) =>
+        Call(answered, (member, done) => member.Ask(request, done));
+
+    /// <summary>Follows the elections of the members. Call it many times a second.</summary>
+    public void Look()
+    {
+        SimMember? best = _cluster.Members.Where(Leads).MaxBy(RankOf);
+        if (_office is { } office && !IsHeldBy(office, best)) EndOffice();
+        if (_office is not null || best is null) return;
+
+        List<StateNode>? news = _tree.StateOf(best).PathFrom(_state);
+        bool goesOn = news is not null && best.Core!.Raft.Epoch == _world.Log.Epoch;
+        _world.AreQueensAway = !goesOn && _world.Timeline.Now - _servedUntil < RollbackNemesis.RestoreTakes;
+        if (_world.AreQueensAway) return;
+
+        if (goesOn) news!.ForEach(Follow);
+        else Load(best, hasLostWrites: news is null);
+        BeginOffice(best);
+    }
+
+    private static bool Leads(SimMember member) =>
+        member is { IsLeader: true, Address.Segment: 0 } && member.Store!.AppliedTerm == member.Core!.Raft.Term;
+
+    private static bool IsHeldBy(Office office, SimMember? member) =>
+        member == office.Member && member.Life == office.Life && member.Core!.Raft.Term == office.Term;
+
+    /// <summary>Drones prefer the latest epoch. Within it, they stay with the history that they know.</summary>
+    private (long Epoch, bool GoesOn, Term Term) RankOf(SimMember leader) =>
+        (leader.Core!.Raft.Epoch.Value, _tree.StateOf(leader).PathFrom(_state) is not null, leader.Core.Raft.Term);
+
+    private void Call(Action<CoreAnswer> answered, Action<SimMember, Action<CoreAnswer>> send)
+    {
+        if (Member is not { } member)
+        {
+            answered(new CoreAnswer(0, QueenCode.NoLeader));
+            return;
+        }
+        _waiting.Add(answered);
+        send(member, answer =>
+        {
+            if (_waiting.Remove(answered)) answered(answer);
+        });
+    }
+
+    private void Follow(StateNode next)
+    {
+        _world.Log.Follow(next.Entry, next.Command);
+        _state = next;
+        _ancestries[next] = _world.Rollbacks.Ancestry;
+    }
+
+    private void Load(SimMember leader, bool hasLostWrites)
+    {
+        _state = _tree.StateOf(leader);
+        StateNode known = _state;
+        while (!_ancestries.ContainsKey(known)) known = known.Parent!;
+        var copy = new StoreCopy(leader.Store!.Snapshot(), leader.Core!.Raft.Epoch, _ancestries[known]);
+        _world.Note($"the drones reach member {leader.Id}: revision {copy.State.Revision} of epoch {copy.Epoch.Value}");
+        _world.Rollbacks.ReplaceQueens(copy, copy.Open(), hasLostWrites);
+        if (!hasLostWrites) return;
+        Rollbacks++;
+        _world.Replicas!.Evidence.NoteRestoreOfQueens(isAnnounced: false);
+    }
+
+    private void BeginOffice(SimMember leader)
+    {
+        ControlMember control = _controls[(int)(leader.Id.Value % (ulong)_controls.Count)];
+        _office = new Office(leader, leader.Life, leader.Core!.Raft.Term);
+        _world.Note($"member {leader.Id} serves the drones in term {_office.Term}");
+        _world.Log.FollowLeader(control);
+        control.Elected(_office.Term);
+    }
+
+    private void EndOffice()
+    {
+        _office = null;
+        _servedUntil = _world.Timeline.Now;
+        _world.Log.Leader!.Deposed();
+        _world.Log.EndTerm();
+        Action<CoreAnswer>[] unanswered = [.. _waiting];
+        _waiting.Clear();
+        foreach (Action<CoreAnswer> answered in unanswered) answered(new CoreAnswer(0, QueenCode.LeaderChanged));
+    }
+
+    /// <summary>One term of one process.</summary>
+    private sealed record Office(SimMember Member, int Life, Term Term);
+}
