@@ -31,8 +31,8 @@ internal sealed class BranchKeeper(IQueen queen, ObjectStorage storage, StoreCli
         // A recovery loses writes as a rollback does, but no drone reports it.
         if (history.IsBefore(epoch) && DeletedVolumeRecords.Removals(storage, at) is [_, ..] removals)
         {
-            var spare = new MutateCommand(new TxnOperation([], [.. removals], [])) { IsEssential = true };
-            await store.InTerm(term).ProposeAsync(spare, repeatable: true, cancellation);
+            var endExpiry = new MutateCommand(new TxnOperation([], [.. removals], [])) { IsEssential = true };
+            await store.InTerm(term).ProposeAsync(endExpiry, repeatable: true, cancellation);
             return false;
         }
         SetRecordCommand begin = history.Begin(at, epoch, store.Identifiers.Branch(), firstOfTerm);

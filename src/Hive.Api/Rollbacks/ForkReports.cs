@@ -42,15 +42,21 @@ internal sealed class ForkReports(IQueen queen, ObjectStorage storage, StoreClie
             var history = StoreHistory.Read(at);
             if (!history.HasBranchOf(at.AppliedTerm)) return NoBranchYet;
 
-            bool isFork = history.Compare(at, seen).Relation == HistoryRelation.Forked;
-            Command? step = isFork ? WriteNote(at, history, node, seen, pods) : null;
-            step ??= isFork ? PlanJump(at, history, seen) : null;
-            step ??= Jump(at, history);
+            Command? step = FindNextStep(at, history, node, seen, pods);
             if (step is null) return new ForkAnswer(history.MarkOf(at, epoch).ToString());
             Outcome<ApplyResult> applied = await store.ProposeAsync(step, repeatable: true, cancellation);
             if (!applied.TryGet(out _, out error)) return error;
         }
         return StatusErrors.Unavailable("too many drones report at the same time");
+    }
+
+    /// <summary>The steps are the note, the plan of a jump, and the jump. Returns null if the state shows all three as done.</summary>
+    private Command? FindNextStep(StoreSnapshot at, StoreHistory history, string node, HistoryMark seen, HeldPod[] pods)
+    {
+        bool isFork = history.Compare(at, seen).Relation == HistoryRelation.Forked;
+        if (isFork && WriteNote(at, history, node, seen, pods) is { } note) return note;
+        if (isFork && PlanJump(at, history, seen) is { } plan) return plan;
+        return Jump(at, history);
     }
 
     /// <summary>Returns null if the note has all that the report says.</summary>
@@ -70,8 +76,8 @@ internal sealed class ForkReports(IQueen queen, ObjectStorage storage, StoreClie
         string key = ObjectStorage.KeyOf(kind, RollbackFacts.Namespace, RollbackFacts.Name);
         ConfigMap note = (stored?.Value ?? NewNote(at)) with { Data = data };
         var put = new PutOperation(KeySpace.Bytes(key), storage.Encode(kind, note));
-        Operation[] spared = history.IsKnownLoss(seen) ? [] : DeletedVolumeRecords.Removals(storage, at);
-        var write = new TxnOperation([ObjectStorage.Unchanged(key, stored?.ModifiedAt ?? Revision.Zero)], [put, .. spared], []);
+        Operation[] endsOfExpiry = history.IsKnownLoss(seen) ? [] : DeletedVolumeRecords.Removals(storage, at);
+        var write = new TxnOperation([ObjectStorage.Unchanged(key, stored?.ModifiedAt ?? Revision.Zero)], [put, .. endsOfExpiry], []);
         return new MutateCommand(write) { IsEssential = true };
     }
 

@@ -69,7 +69,7 @@ internal sealed class PeerGate(RaftCore core)
     public bool Admit(RaftMessage message, string? origin)
     {
         if (Dismissal is not null || ReplacedAfter is not null) return false;
-        if (message is RecallResponse recalled) return recalled.Membership.Epoch >= Epoch || recalled.Memory != MemberMemory.Intact;
+        if (message is RecallResponse recalled) return !IsOfEarlierEpoch(recalled);
         bool isOfOurLeader = message.From == core.Leader && message.Term <= core.Term;
         if (message.Term == Term.Zero || isOfOurLeader || !ExpectsReportFrom(message.From)) return true;
         if (!IsRequest(message)) return AdmitsAnswer(message);
@@ -77,7 +77,8 @@ internal sealed class PeerGate(RaftCore core)
         PeerRecord peer = Hear(message.From, origin);
         if (AdmitsRequest(peer, message)) return true;
         peer.Held = message;
-        peer.Refused = (HasCalledLately(peer) ? peer.Refused!.Value.First : _now, _now);
+        long refusedSince = HasCalledLately(peer) ? peer.Refused!.Value.First : _now;
+        peer.Refused = (First: refusedSince, Last: _now);
         if (peer.TryAsk(_now, core.Options.HeartbeatTicks, LongestPauseTimeouts * Timeout)) Send(peer, wantsAnswer: true);
         return false;
     }
@@ -105,6 +106,9 @@ internal sealed class PeerGate(RaftCore core)
         core.BecomeFollower(core.Term, MemberId.None);
     }
 
+    /// <summary>A member that has lost its data names no epoch, so only an intact one can be known to be earlier.</summary>
+    private bool IsOfEarlierEpoch(RecallResponse answer) => answer.Memory == MemberMemory.Intact && answer.Membership.Epoch < Epoch;
+
     private static bool IsRequest(RaftMessage message) =>
         message is AppendRequest or Heartbeat or InstallSnapshot or TimeoutNow or VoteRequest or PreVoteRequest;
 
@@ -129,11 +133,13 @@ internal sealed class PeerGate(RaftCore core)
     private bool AdmitsRequest(PeerRecord peer, RaftMessage request) => peer.StandingIn(request.Term) switch
     {
         PeerStanding.Compatible => true,
-        // The rules of terms depose this leader. Any other one is followed only if its report says so.
-        PeerStanding.Forked => request.Term < core.Term || (request.Term == core.Term && !core.Leader.IsNone),
+        // The refusal of such a request tells its sender that it is deposed.
+        PeerStanding.Forked => IsRefusedByTerm(request),
         PeerStanding.Untold => IsSilentVoter(peer),
         _ => false,
     };
+
+    private bool IsRefusedByTerm(RaftMessage request) => request.Term < core.Term || (request.Term == core.Term && !core.Leader.IsNone);
 
     /// <summary>A voter's link may carry messages in one direction only. The cluster must still work then.</summary>
     private bool IsSilentVoter(PeerRecord peer)
@@ -183,7 +189,7 @@ internal sealed class PeerGate(RaftCore core)
         if (peer.Origin is not null && peer.Origin != recorded) core.Outbox.Send(report with { Destination = peer.Origin });
     }
 
-    private bool HasCalledLately(PeerRecord peer) => _now - peer.Refused?.Last <= LastingTimeouts * Timeout;
+    private bool HasCalledLately(PeerRecord peer) => peer.Refused is { } refused && _now - refused.Last <= LastingTimeouts * Timeout;
 
     /// <summary>A member that merely lags is refused for a moment too, and so is a candidate that cannot hear its leader.</summary>
     private bool IsWorthReporting(PeerRecord peer)

@@ -63,22 +63,24 @@ internal static class StandingRules
     private static PeerStanding JudgeSameMembers(LogSummary own, LogSummary theirs, bool peerLeads)
     {
         bool isOurLeader = peerLeads && (theirs.Term > own.Term || (theirs.Term == own.Term && own.Leader.IsNone));
-        // A late report lacks entries too, but then this log has all of its entries.
-        bool contradicts = theirs.Lacks(own, own.Committed) && own.Lacks(theirs, theirs.End);
-        if (isOurLeader && contradicts) return PeerStanding.Replaces;
+        bool lacksOurCommits = theirs.Lacks(own, own.Committed);
+        // A report that was delayed lacks our commits too. It differs in that this log has all of its entries.
+        bool hasOtherEntries = own.Lacks(theirs, theirs.End);
+        if (isOurLeader && lacksOurCommits && hasOtherEntries) return PeerStanding.Replaces;
         return HaveForked(own, theirs) ? PeerStanding.Forked : PeerStanding.Compatible;
     }
 
     /// <summary>The membership that grew from the other one holds, whatever the terms are.</summary>
     private static PeerStanding JudgeOtherMembers(LogSummary own, bool isAlone, LogSummary theirs, bool peerLeads)
     {
-        if (theirs.Lacks(own, own.MembersSince))
-        {
-            return own.Lacks(theirs, theirs.MembersSince) ? PeerStanding.Rival : PeerStanding.Outdated;
-        }
-        bool hasLaterMembers = theirs.MembersSince > own.MembersSince;
-        // An only voter that resumes with its memory keeps its branch. But no change of the members can have passed it by.
-        bool wentBack = HaveForked(own, theirs) || (isAlone && hasLaterMembers);
+        bool peerLacksOurMembers = theirs.Lacks(own, own.MembersSince);
+        bool weLackItsMembers = own.Lacks(theirs, theirs.MembersSince);
+        if (peerLacksOurMembers) return weLackItsMembers ? PeerStanding.Rival : PeerStanding.Outdated;
+
+        // An only voter makes each change of the members itself. If it lacks one, it went back, even if it has kept its branch.
+        bool lacksOwnChange = isAlone && theirs.MembersSince > own.MembersSince;
+        bool wentBack = HaveForked(own, theirs) || lacksOwnChange;
+        // An only voter that has not gone back has removed this peer.
         if (!wentBack) return isAlone ? PeerStanding.Outdated : PeerStanding.Compatible;
         return peerLeads && GrewFrom(theirs, own) ? PeerStanding.Replaces : PeerStanding.Rival;
     }

@@ -98,7 +98,11 @@ public sealed class HistoryWitness(HistoryMark stored, Func<HistoryMark, bool> w
     /// Returns false for a list that is older than an earlier one, from queens of an earlier release.
     /// They name no epoch, so they may be those that a recovery has left out.
     /// </summary>
-    public bool Believes(Revision list, Revision reached) => list >= reached || Mark != default;
+    public bool Believes(Revision list, Revision reached)
+    {
+        bool queensNameTheirHistory = Mark != default;
+        return queensNameTheirHistory || list >= reached;
+    }
 
     /// <summary>Writes the mark if it has changed.</summary>
     public void Store()
