@@ -257,8 +257,8 @@ public sealed record ClusterFile
     /// the keys of a store.
     /// </summary>
     [JsonIgnore]
-    public ClusterId Id =>
-        new(StableHash((StoreOnly ? "store " : "cluster ") + Name + (RestoredAs is null ? "" : " restored as " + RestoredAs)));
+    public ClusterId Id => new(AdoptedIdentity.Parse(RestoredAs)
+        ?? StableHash((StoreOnly ? "store " : "cluster ") + Name + (RestoredAs is null ? "" : " restored as " + RestoredAs)));
 
     /// <summary>The initial queens that are still in the file.</summary>
     [JsonIgnore]

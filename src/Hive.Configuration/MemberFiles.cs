@@ -54,6 +54,17 @@ internal sealed class MemberFiles
     }
 
     /// <summary>
+    /// Takes the id of the running cluster for the next write of the file. Returns true if the file had
+    /// another one, because a restore on another machine has changed it.
+    /// </summary>
+    public bool Adopt(ClusterId running)
+    {
+        if (running == _cluster.Id) return false;
+        _cluster = _cluster with { RestoredAs = AdoptedIdentity.Of(running) };
+        return true;
+    }
+
+    /// <summary>
     /// Adds the queen to the file, creates its certificate, and updates the client profile.
     /// </summary>
     public void Add(QueenEntry queen) => Write([.. _cluster.Queens.Where(q => q.Name != queen.Name), queen]);

@@ -83,6 +83,27 @@ public sealed class MembershipTests
         await writer.MustAllBeThereAsync(cluster);
     }
 
+    [Fact]
+    public async Task Queen_joins_with_a_cluster_file_from_before_a_restore()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(queens: 1);
+        string file = Path.Combine(cluster.Folder, "cluster.json"), saved = Path.Combine(cluster.Folder, "saved.snap");
+        string beforeRestore = await File.ReadAllTextAsync(file);
+        await MustAsync(cluster, "snapshot", "save", saved);
+        await cluster.StopAsync("queen-1");
+        Directory.Move(Path.Combine(cluster.Folder, "queen-1"), Path.Combine(cluster.Folder, "queen-1.old"));
+        await MustAsync(cluster, "snapshot", "restore", saved, "--cluster", file);
+        await cluster.LookAgainAsync();
+        cluster.Start("queen-1");
+        await cluster.UntilServingAsync("queen-1");
+
+        // Another machine still has this file.
+        await File.WriteAllTextAsync(file, beforeRestore);
+        cluster.Start("queen-2", await AddAsync(cluster, "queen-2"));
+
+        await cluster.UntilServingAsync("queen-2");
+    }
+
     /// <returns>The words of the printed command that starts the new queen.</returns>
     private static async Task<string[]> AddAsync(TestCluster cluster, string name, params string[] more)
     {

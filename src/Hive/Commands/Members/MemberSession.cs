@@ -82,9 +82,11 @@ internal sealed class MemberSession(CommandContext context, EtcdClient client, s
             throw new MemberCommandException(
                 $"{MemberTable.Title(known)} at {string.Join(',', known.PeerUrls)} is already a member: choose another name and address, or remove it first");
         }
+        bool hasMissedRestore = files.Adopt(await ReadClusterIdAsync(cancellation));
         ulong id = known?.Id ?? await AddAsync(peerUrl, learner, cancellation);
         QueenEntry entry = files.Queens.FirstOrDefault(q => q.Id.Value == id) ?? wanted with { GivenId = MemberTable.Id(id) };
         files.Add(entry);
+        if (hasMissedRestore) Tell($"{files.File} was from before a restore of the cluster, and now has the cluster's new identity");
         return (entry, known is null, files);
     }
 
@@ -163,6 +165,18 @@ internal sealed class MemberSession(CommandContext context, EtcdClient client, s
         {
             Tell($"a member that has never run is shown without its name: {unreadable.Message}");
             return [];
+        }
+    }
+
+    private async Task<ClusterId> ReadClusterIdAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            return new ClusterId(await new ArchiveClient(client).ClusterAsync(cancellation));
+        }
+        catch (EtcdStreamException silence)
+        {
+            throw new MemberCommandException($"no member was added: {silence.Message}");
         }
     }
 
