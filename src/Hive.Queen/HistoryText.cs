@@ -7,10 +7,11 @@ namespace Hive.Queen;
 /// <summary>What an operator reads about members with different histories.</summary>
 internal static class HistoryText
 {
-    private const string Rejoin = "To use the machine again, move the queen's folder elsewhere, and run `hive member add` there";
+    private const string ForceCluster = "start `hive etcd` once with --force-new-cluster";
 
-    public static string Dismissed(Dismissal dismissal, string name)
+    public static string Dismissed(Dismissal dismissal, QueenOptions options)
     {
+        string name = options.ShownName;
         if (dismissal is { LaterEpoch: null, HasOwnWrites: false })
         {
             return $"{name} was removed from the cluster; its data folder can be deleted";
@@ -18,18 +19,18 @@ internal static class HistoryText
         string cause = dismissal.LaterEpoch is { } epoch
             ? $"the recovery or restore of {Show(epoch.Began)} has left {name} out"
             : $"{name} was removed by queens that went back in time";
-        return $"{cause}. It stops, and keeps its data, which may have writes that the cluster lacks. {Rejoin}. "
-            + "To continue the cluster from this data instead, stop the other queens, and run "
-            + $"{ShellCommand.Cite($"hive recover --name {name}")} here";
+        return $"{cause}. It stops, and keeps its data, which may have writes that the cluster lacks. {Rejoin(options)}. "
+            + "To continue the cluster from this data instead, stop the other queens, and "
+            + (options.RunsAsEtcd ? $"{ForceCluster} here" : $"run {ShellCommand.Cite($"hive recover --name {name}")} here");
     }
 
-    public static string Describe(RefusedPeer peer, ImmutableArray<QueenMember> members)
+    public static string Describe(RefusedPeer peer, ImmutableArray<QueenMember> members, QueenOptions options)
     {
         string name = NameOf(peer, members);
         if (peer.IsOfEarlierEpoch)
         {
             return $"{name} has called, although a recovery or restore has left it out. It gets no vote, and keeps its data. "
-                + $"Stop it if it still runs. {Rejoin}";
+                + $"Stop it if it still runs. {Rejoin(options)}";
         }
         if (peer.Standing == PeerStanding.Untold)
         {
@@ -39,8 +40,9 @@ internal static class HistoryText
         {
             return $"{name} keeps calling with an earlier list of queens. It was removed, or its machine went back in time. Stop it";
         }
+        string recover = options.RunsAsEtcd ? ForceCluster : "run `hive recover`";
         return $"acknowledged writes may be lost: {name} and this queen have different histories{Since(peer.PartedAt)}, because a machine "
-            + "went back in time. Stop all queens, and run `hive recover` on the one whose data you want to keep";
+            + $"went back in time. Stop all queens, and {recover} on the one whose data you want to keep";
     }
 
     /// <summary>Says which writes a member keeps after the cluster has replaced its history.</summary>
@@ -48,6 +50,10 @@ internal static class HistoryText
     public static string KeptWrites(WallTime parted, WallTime last) => parted == default
         ? $"Its last write was at {Show(last)}"
         : $"The cluster lacks its writes from {Show(parted)} to {Show(last)}";
+
+    private static string Rejoin(QueenOptions options) => options.RunsAsEtcd
+        ? "To use the machine again, move its data folder elsewhere, run `etcdctl member add`, and start it with the printed variables"
+        : "To use the machine again, move the queen's folder elsewhere, and run `hive member add` there";
 
     private static string Since(WallTime parted) => parted == default ? "" : $" since {Show(parted)}";
 

@@ -123,6 +123,9 @@ public sealed record QueenOptions
     /// </summary>
     public Action<QueenDismissedException> Removed { get; init; } = _ => { };
 
+    /// <summary>True for <c>hive etcd</c>, whose messages must advise etcd's commands and flags.</summary>
+    public bool RunsAsEtcd { get; init; }
+
     public IFaultPoints Faults { get; init; } = FaultPoint.None;
 
     internal JournalIdentity Identity => new(Cluster, Self);

@@ -140,7 +140,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
                 view.Membership.IsLearner(_options.Self), store.Bytes.TotalBytes, members, errors.ToImmutable())
             {
                 Warnings = MoveText.Describe(view.Moves, members).AddRange(_comparison.Warnings)
-                    .AddRange(view.RefusedPeers.Select(peer => HistoryText.Describe(peer, members))),
+                    .AddRange(view.RefusedPeers.Select(peer => HistoryText.Describe(peer, members, _options))),
                 Epoch = view.Epoch,
                 RefusesPeer = !view.RefusedPeers.IsEmpty,
                 SeesRivalHistory = view.RefusedPeers.Any(peer => peer.Standing is PeerStanding.Forked or PeerStanding.Rival),

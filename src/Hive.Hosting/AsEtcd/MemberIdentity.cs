@@ -78,6 +78,7 @@ internal sealed record MemberIdentity(int Level, string Cluster, string Member, 
         Mark = new MarkPlace(new LinuxDisk(folder), "member.founded", Path.Combine(folder, "member.founded")),
         Cluster = new ClusterId(Parse(Cluster)),
         Self = new MemberId(Parse(Member)),
+        RunsAsEtcd = true,
         InitialMembers =
             [.. Founders.Select(one => new QueenMember(new MemberId(Parse(one.Id)), one.Name, [one.Peer], [], IsLearner: false))],
     };

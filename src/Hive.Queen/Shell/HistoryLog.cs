@@ -17,7 +17,7 @@ internal sealed class HistoryLog(RaftNode raft, QueenOptions options)
         if (raft.RefusedPeers == _logged) return;
         foreach (RefusedPeer peer in raft.RefusedPeers.ExceptBy(_logged.Select(logged => logged.Id), refused => refused.Id))
         {
-            options.Log(QueenLogLevel.Warning, HistoryText.Describe(peer, MemberAttributes.Describe(raft.Membership)));
+            options.Log(QueenLogLevel.Warning, HistoryText.Describe(peer, MemberAttributes.Describe(raft.Membership), options));
         }
         _logged = raft.RefusedPeers;
     }
@@ -30,7 +30,7 @@ internal sealed class HistoryLog(RaftNode raft, QueenOptions options)
         ThreadPool.QueueUserWorkItem(_ =>
         {
             Store(dismissal);
-            options.Removed(new QueenDismissedException(dismissal, options.ShownName));
+            options.Removed(new QueenDismissedException(dismissal, options));
         });
     }
 

@@ -60,7 +60,7 @@ internal sealed class QueenStorage : IDisposable
     /// <exception cref="QueenDismissedException">The cluster has gone on without this member.</exception>
     public static QueenStorage Open(QueenOptions options, Raft.Membership genesis) => Open(options, genesis, facts =>
         DismissalFile.Read(options.Disk) is { } dismissal
-            ? throw new QueenDismissedException(dismissal, options.ShownName)
+            ? throw new QueenDismissedException(dismissal, options)
             : StartDecision.Of(facts, options.Limits.Mutant));
 
     /// <summary>Opens whatever is left, for an operator who accepts the loss. Discards nothing.</summary>

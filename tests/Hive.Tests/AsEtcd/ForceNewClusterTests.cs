@@ -69,6 +69,20 @@ public sealed class ForceNewClusterTests : IAsyncLifetime, IDisposable
         Assert.Contains(isSaved ? $" {Keys} keys" : Force, last.All, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Member_that_was_left_out_is_told_the_commands_of_etcd()
+    {
+        await FoundAndWriteAsync();
+        await KillAllAsync();
+        await StartFirstAsync(Force);
+
+        Start(1, "--initial-cluster", Founders);
+
+        await _running[1].UntilAsync(lines => lines.Any(line => line.Contains("has left m1 out", StringComparison.Ordinal)));
+        string advice = _running[1].Lines.First(line => line.Contains("has left m1 out", StringComparison.Ordinal));
+        Assert.Matches($"etcdctl member add.*{Force}", advice);
+    }
+
     public Task InitializeAsync() => Task.CompletedTask;
 
     public Task DisposeAsync() => KillAllAsync();
