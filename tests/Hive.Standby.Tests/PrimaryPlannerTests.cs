@@ -185,6 +185,36 @@ public sealed class PrimaryPlannerTests
     public void Standby_takes_over_by_itself_only_with_the_snapshot_that_it_has_confirmed(int newest, string primary) =>
         Assert.Equal(primary, Plan(Volume(Well with { Protected = new(At(5), Well.Epoch) }, null, Copy(newest)))[0].Primary);
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Record_that_a_node_remembers_waits_until_the_pod_on_the_other_copy_has_stopped(bool isHeld)
+    {
+        StandbyRecord next = Plan(Volume(Well with { IsUnconfirmed = true }, Serving(5), Copy(1) with { IsHeld = isHeld }))[0];
+
+        Assert.Equal(isHeld, next.IsUnconfirmed);
+    }
+
+    [Fact]
+    public void Writes_under_a_record_that_has_forgotten_a_move_are_named_as_a_failover()
+    {
+        StandbyRecord moved = Well.Next() with { Epoch = Well.Serial + 1, Primary = "b", Standby = "a", Base = At(3) };
+
+        StandbyRecord next = Plan(Volume(Well, Serving(3, 4), Copy(3) with { Record = moved }))[0];
+
+        Assert.Equal(("b", "a", Well.Epoch), (next.Primary, next.LastFailover?.From, next.LastFailover?.Epoch));
+    }
+
+    [Fact]
+    public void Node_with_a_forgotten_copy_returns_into_the_record_under_the_same_serial()
+    {
+        StandbyRecord next = RestoreRules.Recall(Well, ["a", "c"])!;
+
+        Assert.Equal(["c"], next.Retired);
+        Assert.Equal(Well.Serial, next.Serial);
+        Assert.Null(RestoreRules.Recall(next, ["a", "c"]));
+    }
+
     [Fact]
     public void Offer_under_a_restored_record_promises_no_moment()
     {

@@ -23,7 +23,8 @@ internal sealed class ReplicaEndpoints(StandbyVolumes volumes, CertificateTrust 
         bool isValid = orders?.All(order => order is { Bytes: > 0 } && LocalStorage.IsFolderName(order.Folder)) == true;
         if (!isValid) return (400, "the body is not a list of orders");
 
-        ReplicaAnswer answer = await volumes.FollowAsync(orders!, context.RequestAborted);
+        bool showsIdleCopies = context.Request.Query["idle"] == "true";
+        ReplicaAnswer answer = await volumes.FollowAsync(orders!, showsIdleCopies, context.RequestAborted);
         await context.Response.WriteAsJsonAsync(answer, StandbyJson.Default.ReplicaAnswer);
         return (0, "");
     }

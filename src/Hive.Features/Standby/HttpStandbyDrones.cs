@@ -14,9 +14,11 @@ internal sealed class HttpStandbyDrones(DroneDialer dialer) : IStandbyDrones
     private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan SnapshotTimeout = TimeSpan.FromSeconds(5);
 
-    public async Task<ReplicaAnswer?> TryAskAsync(DroneAddress drone, ReplicaOrder[] orders, CancellationToken cancellation)
+    public async Task<ReplicaAnswer?> TryAskAsync(
+        DroneAddress drone, ReplicaOrder[] orders, bool wantsIdleCopies, CancellationToken cancellation)
     {
-        (HttpStatusCode? code, string text) = await TryPostAsync(drone, "/standby", StandbyJson.Write(orders), AskTimeout, cancellation);
+        string path = wantsIdleCopies ? "/standby?idle=true" : "/standby";
+        (HttpStatusCode? code, string text) = await TryPostAsync(drone, path, StandbyJson.Write(orders), AskTimeout, cancellation);
         if (code == HttpStatusCode.NotFound)
         {
             return new ReplicaAnswer(new Dictionary<string, ReplicaReport>(), 0, "its drone has an earlier release; upgrade it");

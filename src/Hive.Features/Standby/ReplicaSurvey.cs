@@ -20,6 +20,10 @@ internal sealed class ReplicaSurvey(IStandbyDrones drones, TimeProvider time)
 
     public ReplicaReport? ReportOf(string node, string folder) => _known.GetValueOrDefault(node)?.Find(folder, _now);
 
+    /// <summary>The nodes whose last answer has shown an image of a volume.</summary>
+    public IEnumerable<string> HoldersOf(string folder) =>
+        _known.Where(node => node.Value.Answer?.Replicas.GetValueOrDefault(folder) is { HasImage: true }).Select(node => node.Key);
+
     public async Task RunAsync(StandbyCluster cluster, CancellationToken cancellation)
     {
         _now = time.GetElapsedTime(0);
@@ -46,7 +50,8 @@ internal sealed class ReplicaSurvey(IStandbyDrones drones, TimeProvider time)
         ReplicaOrder[] orders = [.. cluster.Orders.Where(order => !idle.Contains(order.Folder) && order.Record.Nodes.Contains(drone.Node))];
         if (orders.Length == 0 && !known.IsDue(_now)) return;
 
-        ReplicaAnswer? answer = await drones.TryAskAsync(drone, orders, cancellation);
+        // The first answer shows the copies that the records have forgotten, if the cluster went back.
+        ReplicaAnswer? answer = await drones.TryAskAsync(drone, orders, wantsIdleCopies: known.Answer is null, cancellation);
         known.Note(orders, idle, answer, _now);
     }
 }

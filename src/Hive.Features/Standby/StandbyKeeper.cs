@@ -118,7 +118,7 @@ internal sealed partial class StandbyKeeper
         {
             return Epochs.FromFolder(record with { IsUnconfirmed = false, Serial = record.Serial + StandbyLimits.SerialGap }, node);
         }
-        return rollouts.Complete(record) ?? record;
+        return RestoreRules.Recall(record, _survey.HoldersOf(volume.Folder)) ?? rollouts.Complete(record) ?? record;
     }
 
     private async Task RecordAsync(StandbyCluster cluster, UsedVolume[] volumes, StandbyRecord[] records)

@@ -51,6 +51,11 @@ internal static class ProblemRules
 
     private static StandbyProblem ExplainDoubt(VolumeStanding volume, VolumeGroup group)
     {
+        if (RestoreRules.HasWitnesses(volume) && RestoreRules.FindOtherHolder(volume) is { } holder)
+        {
+            string wait = $"the cluster went back, and a pod on {holder} must stop before the copy on {volume.Record.Primary} is used";
+            return new StandbyProblem(wait, StopsPods: true, Offer: null);
+        }
         string? witness = RestoreRules.FindMissingWitness(volume);
         string? offer = CanPrimaryGoOn(volume) ? volume.Record.Primary : FailoverRules.FindOffer(volume, group);
         string text = $"the cluster was restored, and {witness} has not said which copy is the newest";

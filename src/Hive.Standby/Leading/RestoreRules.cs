@@ -4,10 +4,23 @@ namespace Hive.Standby;
 /// Finds the true record after a restore of an older state. Only a standby is promoted, and a primary
 /// stores the name of its standby before it sends. So if neither knows a newer record, no other node took over.
 /// </summary>
-internal static class RestoreRules
+public static class RestoreRules
 {
+    /// <summary>
+    /// Adds the nodes that have a copy which the record has forgotten. They are then asked like the
+    /// others: a newer record of theirs holds, and writes that only they have are kept and named.
+    /// </summary>
+    /// <returns>Null if the record names all holders.</returns>
+    public static StandbyRecord? Recall(StandbyRecord record, IEnumerable<string> holders)
+    {
+        string[] forgotten = [.. holders.Except(record.Nodes).Order(StringComparer.Ordinal)];
+
+        // The serial stays, so that this record does not pass one that such a node remembers.
+        return forgotten.Length == 0 ? null : record with { Retired = [.. record.Retired, .. forgotten] };
+    }
+
     /// <summary>Returns null if the record stays as it is.</summary>
-    public static StandbyRecord? Confirm(VolumeStanding volume, VolumeGroup group)
+    internal static StandbyRecord? Confirm(VolumeStanding volume, VolumeGroup group)
     {
         StandbyRecord record = volume.Record;
         StandbyRecord? newest = volume.Reports.Values.Select(report => report.Record).MaxBy(known => known?.Serial);
@@ -15,10 +28,10 @@ internal static class RestoreRules
         {
             // The node may remember an earlier time in which the volume had this class.
             bool isUnrelated = !record.IsUnconfirmed && newest.Origin != record.Origin;
-            return isUnrelated ? record with { Serial = newest.Serial + 1 } : newest with { IsUnconfirmed = true, Accepted = null };
+            return isUnrelated ? record with { Serial = newest.Serial + 1 } : Adopt(newest, volume, group);
         }
         if (!record.IsUnconfirmed) return null;
-        if (record.Accepted is null && FindMissingWitness(volume) is not null) return null;
+        if (!HasWitnesses(volume) || FindOtherHolder(volume) is not null) return null;
 
         bool changesClass = record.Change?.Kind is StandbyChangeKind.FromLocal or StandbyChangeKind.ToLocal;
         return record with
@@ -41,7 +54,38 @@ internal static class RestoreRules
         };
     }
 
+    /// <summary>True if the record's nodes have shown it to be the newest, or a user has accepted it without them.</summary>
+    internal static bool HasWitnesses(VolumeStanding volume) => volume.Record.Accepted is not null || FindMissingWitness(volume) is null;
+
+    /// <summary>Finds a node whose pod has started under the older record, and still runs. Returns null if there is none.</summary>
+    internal static string? FindOtherHolder(VolumeStanding volume) =>
+        volume.Record.Nodes.FirstOrDefault(node => node != volume.Record.Primary && volume.ReportOf(node) is { IsHeld: true });
+
     /// <summary>Finds a node that does not answer, or has lost its record with its disk. Returns null if there is none.</summary>
-    public static string? FindMissingWitness(VolumeStanding volume) =>
+    internal static string? FindMissingWitness(VolumeStanding volume) =>
         volume.Record.Nodes.Except(volume.Record.Retired).FirstOrDefault(node => volume.ReportOf(node)?.Record is null);
+
+    private static StandbyRecord Adopt(StandbyRecord newer, VolumeStanding volume, VolumeGroup group)
+    {
+        StandbyRecord adopted = newer with { IsUnconfirmed = true, Accepted = null };
+
+        // A pod may be running on the primary of the older record.
+        adopted = Recall(adopted, [volume.Record.Primary]) ?? adopted;
+        return adopted with { LastFailover = FindUnnamedWrites(newer, volume, group) ?? newer.LastFailover };
+    }
+
+    /// <summary>
+    /// A primary that went back with the queens may have taken writes under the older record. Returns
+    /// the failover that names them, or null if there are none or the newer record names them already.
+    /// </summary>
+    private static StandbyFailover? FindUnnamedWrites(StandbyRecord newer, VolumeStanding volume, VolumeGroup group)
+    {
+        StandbyRecord older = volume.Record;
+        bool hasServed = !older.IsUnconfirmed && volume.CurrentPrimaryReport is { IsServing: true };
+        bool isNamed = newer.LastFailover is { } known && (known.From, known.Epoch) == (older.Primary, older.Epoch);
+        if (!hasServed || isNamed || newer.Primary == older.Primary) return null;
+
+        SnapshotId? shared = volume.PrimaryTip is { } tip ? new VolumeHistory(newer).FindLastShared(tip) : null;
+        return new StandbyFailover(older.Primary, older.Epoch, shared ?? new SnapshotId(newer.Origin, 0, 0), group.UnixSeconds);
+    }
 }

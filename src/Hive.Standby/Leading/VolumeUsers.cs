@@ -30,7 +30,8 @@ public static class VolumeUsers
     public static bool MustStop(Pod pod, VolumeStanding volume)
     {
         StandbyRecord record = volume.Record;
-        if (pod.Spec.NodeName.Length == 0 || record.IsUnconfirmed || FindObstacle(pod) is not null) return false;
+        if (pod.Spec.NodeName.Length == 0 || FindObstacle(pod) is not null) return false;
+        if (record.IsUnconfirmed) return RestoreRules.HasWitnesses(volume) && pod.Spec.NodeName == RestoreRules.FindOtherHolder(volume);
         bool holdsFormerData = !record.IsStarted && volume.CurrentPrimaryReport is { IsHeld: true, IsServing: false };
         return pod.Spec.NodeName != record.Primary || record.Change is not null || holdsFormerData;
     }

@@ -166,9 +166,18 @@ internal sealed class ReplicaChecker
             string folder = LocalStorage.FolderOf(after.Value)!;
             if (next.Setback is not null && old.Setback is null) NoteSetback(next);
             if (!next.IsUnconfirmed && next.Epoch > old.Epoch) NoteEpoch(LedgerOf(folder), old, next);
+            if (old.IsUnconfirmed && next is { IsUnconfirmed: false, LastFailover: { } named }) NoteAdoptedFailover(LedgerOf(folder), named);
             if (!next.IsUnconfirmed && next.LastFork is { } fork && fork != old.LastFork) NoteFork(LedgerOf(folder), next, fork);
             if (next.Problem is { Offer: not null } offer && offer != old.Problem) CheckOffer(folder, offer);
         }
+    }
+
+    /// <summary>The warning of a failover that the queens had forgotten names all later writes of the former primary.</summary>
+    private void NoteAdoptedFailover(WriteLedger ledger, StandbyFailover failover)
+    {
+        SimImages? images = _world.Names.HolderOf(failover.From)?.Disk.Claims.Images;
+        if (images?.ByFolder.GetValueOrDefault(ledger.Folder)?.LinkedEpoch != failover.Epoch) return;
+        ledger.Forget(images.LinkedFiles(ledger.Folder)!.Writes & ~WriteLedger.Before(StatedMoments.Of(failover.BackTo)));
     }
 
     private void NoteSetback(StandbyRecord record)

@@ -19,6 +19,7 @@ internal sealed class StandbyLeaders(PodsWorld world, SimRandom random) : IStand
     private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(60);
 
     private readonly DronePorts _ports = new(world, random.Fork());
+    private readonly SortedDictionary<string, ReplicaAnswer?> _lastAnswers = new(StringComparer.Ordinal);
     private ApiServer? _api;
     private Term? _led;
 
@@ -31,6 +32,8 @@ internal sealed class StandbyLeaders(PodsWorld world, SimRandom random) : IStand
             Mutant = world.Plan.Mutant == Mutant.OldCopyGetsNewStamp ? StandbyMutant.OldCopyGetsNewStamp : StandbyMutant.None,
         };
 
+    public string DescribeAnswers() => string.Join('\n', _lastAnswers.Select(last => $"{last.Key}: {StandbyJson.Write(last.Value)}"));
+
     /// <summary>Starts the loop of a new leader.</summary>
     public void Tick()
     {
@@ -41,16 +44,18 @@ internal sealed class StandbyLeaders(PodsWorld world, SimRandom random) : IStand
         world.Own(LeadAsync(world.Log.Term));
     }
 
-    public async Task<ReplicaAnswer?> TryAskAsync(DroneAddress drone, ReplicaOrder[] orders, CancellationToken cancellation)
+    public async Task<ReplicaAnswer?> TryAskAsync(
+        DroneAddress drone, ReplicaOrder[] orders, bool wantsIdleCopies, CancellationToken cancellation)
     {
         if (world.Plan.Mutant == Mutant.PrimaryIsNotCompared) orders = [.. orders.Select(order => order with { AdmitsMounts = false })];
         Task<ReplicaAnswer?> CallAsync() => _ports.TryCallAsync<ReplicaAnswer>(
-            drone.Host, IsReached, AskTimeout, async volumes => await volumes.FollowAsync(orders, cancellation));
+            drone.Host, IsReached, AskTimeout, async volumes => await volumes.FollowAsync(orders, wantsIdleCopies, cancellation));
 
         bool isRepeated = world.Has(Faults.LateOrders) && random.OneIn(20);
         if (isRepeated) world.Timeline.After(random.Between(AskTimeout, LongestDelay), () => world.Own(CallAsync()));
         ReplicaAnswer? answer = await CallAsync();
         Messages += orders.Length + (answer?.Replicas.Count ?? 0);
+        _lastAnswers[drone.Node] = answer;
         if (answer is null) return null;
         return answer with { Replicas = answer.Replicas.ToDictionary(pair => pair.Key, pair => Mutate(pair.Value)) };
     }

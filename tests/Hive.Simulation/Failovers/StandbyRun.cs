@@ -191,7 +191,8 @@ internal sealed class StandbyRun : IRun
     {
         (long, long) before = (_leaders.Messages, Checker.RecordWrites);
         RunFor(Calm);
-        Violation.Unless(before == (_leaders.Messages, Checker.RecordWrites), "idle-volume-rests", DescribeRecords);
+        bool hasRested = before == (_leaders.Messages, Checker.RecordWrites);
+        Violation.Unless(hasRested, "idle-volume-rests", () => $"{DescribeRecords()}\n{_leaders.DescribeAnswers()}");
         Violation.Unless(IsWell, "volumes-recover", DescribeRecords);
     }
 

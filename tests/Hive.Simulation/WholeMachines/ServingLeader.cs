@@ -95,7 +95,8 @@ internal sealed class ServingLeader : IConsensus
     {
         _world.Log.Follow(next.Entry, next.Command);
         _state = next;
-        _ancestries[next] = _world.Rollbacks.Ancestry;
+        // A queen with the lost future can win a later election. Its writes are then the same ones as before.
+        if (!_ancestries.TryAdd(next, _world.Rollbacks.Ancestry)) _world.Rollbacks.Ancestry = _ancestries[next];
     }
 
     private void Load(SimMember leader, bool hasLostWrites)

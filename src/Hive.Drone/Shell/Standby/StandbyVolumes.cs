@@ -63,7 +63,7 @@ internal sealed class StandbyVolumes
     public ReplicaWorker? Find(string name) => _workers.TryGetValue(name, out ReplicaWorker? worker) ? worker : null;
 
     /// <summary>Passes the leader's orders on, and returns the newest reports. It does not wait for the work.</summary>
-    public async Task<ReplicaAnswer> FollowAsync(ReplicaOrder[] orders, CancellationToken cancellation)
+    public async Task<ReplicaAnswer> FollowAsync(ReplicaOrder[] orders, bool showsIdleCopies, CancellationToken cancellation)
     {
         Invariant.Check(orders.All(order => LocalStorage.IsFolderName(order.Folder)));
         foreach (ReplicaOrder order in orders) Open(order.Folder).Offer(order);
@@ -73,7 +73,7 @@ internal sealed class StandbyVolumes
         foreach ((string name, ReplicaWorker worker) in _workers)
         {
             ReplicaReport? report = worker.Order is null ? ReportWithoutRecord(worker.Replica.Store) : worker.Replica.Report;
-            if (report is not null && (!report.IsIdle || ordered.Contains(name))) reports[name] = report;
+            if (report is not null && (showsIdleCopies || !report.IsIdle || ordered.Contains(name))) reports[name] = report;
         }
         string? lack = await _site.Host.FindLackAsync(cancellation);
         return new ReplicaAnswer(reports, _site.Host.FreeBytes, lack) { Process = _process };
