@@ -183,14 +183,17 @@ public sealed class NodeMachineTests(ApiFixture api) : IClassFixture<ApiFixture>
     [InlineData(Copy, true, null, 0, NodeAbsence.Seconds + FenceRule.WaitSeconds + 1)]
     [InlineData(Copy, false, Copy, 0, FenceRule.WaitSeconds + 1)]
     [InlineData(Copy, true, Copy, 0, FenceRule.WaitSeconds + 1)]
-    [InlineData(Copy, false, null, 3600, FenceRule.KillBudgetSeconds + 1)]
+    [InlineData(Copy, false, null, 3600, FenceRule.WaitSeconds + 1)]
+    [InlineData(Copy, true, null, 3600, NodeAbsence.Seconds + FenceRule.WaitSeconds + 1)]
     [InlineData(Copy, false, null, -3600, FenceRule.WaitSeconds + 1)]
     [InlineData(Copy, true, null, -3600, NodeAbsence.Seconds + FenceRule.WaitSeconds + 1)]
     public async Task Other_machine_waits_until_the_fenced_pods_are_dead(
         string address, bool isAbsent, string? chosen, int clockJump, int waitedSeconds)
     {
         if (isAbsent) await AnnounceAsync();
-        Stamp lost = Storage.Local.Stamp;
+        var at = Storage.Local;
+        // The node is lost in a second without other writes.
+        Stamp lost = at.Stamp with { Wall = new WallTime(at.Stamp.Wall.Ticks + TimeSpan.TicksPerSecond) };
         Time since = Time.From(new DateTimeOffset(lost.Wall.Ticks, TimeSpan.Zero));
         var silent = new NodeCondition { Type = NodeConditionType.Ready, Status = ConditionStatus.Unknown, LastTransitionTime = since };
         StringMap notes = chosen is null ? Node.Metadata.Annotations : Node.Metadata.Annotations.With(NodeDispute.ChoiceAnnotation, chosen);
@@ -201,7 +204,12 @@ public sealed class NodeMachineTests(ApiFixture api) : IClassFixture<ApiFixture>
         Stamp After(int seconds) => new(
             lost.Log + TimeSpan.FromSeconds(seconds), new WallTime(lost.Wall.Ticks + (seconds + clockJump) * TimeSpan.TicksPerSecond));
 
-        Assert.Equal(waitedSeconds, Enumerable.Range(0, 400).First(seconds => fence.IsClear(node, claim, After(seconds))));
+        Assert.Equal(waitedSeconds, Enumerable.Range(0, 400).First(seconds => fence.IsClear(node, claim, at, After(seconds))));
+
+        // A machine that asks only after that time does not wait as long again.
+        var late = new ClaimFence();
+        int lateWait = Enumerable.Range(0, 400).First(seconds => late.IsClear(node, claim, at, After(400 + seconds)));
+        if (clockJump >= 0) Assert.InRange(lateWait, 0, FenceRule.KillBudgetSeconds + 1);
     }
 
     [Fact]

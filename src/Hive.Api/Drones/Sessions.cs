@@ -82,7 +82,7 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
                         $"a drone with boot id {live.BootId} is running with this name; it must stop before another can use the name");
                     return NameClaims.IsReboot(live, request) ? taken with { Reason = SessionRequest.EarlierBoot } : taken;
             }
-            if (live is null && !_fence.IsClear(known.Value, request, at.Stamp) && HasFencedPods(at, node))
+            if (live is null && !_fence.IsClear(known.Value, request, at, at.Stamp) && HasFencedPods(at, node))
             {
                 return Conflict(node, $"the machine at {NodeDispute.HolderOf(known.Value)} may still run fenced pods; "
                     + $"wait, or if it is off, run {ShellCommand.Cite($"hive node keep {node} {request.Address}")}");
