@@ -20,9 +20,15 @@ internal sealed class ReplicaSurvey(IStandbyDrones drones, TimeProvider time)
 
     public ReplicaReport? ReportOf(string node, string folder) => _known.GetValueOrDefault(node)?.Find(folder, _now);
 
-    /// <summary>The nodes whose last answer has shown an image of a volume.</summary>
-    public IEnumerable<string> HoldersOf(string folder) =>
-        _known.Where(node => node.Value.Answer?.Replicas.GetValueOrDefault(folder) is { HasImage: true }).Select(node => node.Key);
+    /// <summary>The nodes whose last answer has shown an image of a volume, or the role of its standby.</summary>
+    public IEnumerable<string> HoldersOf(string folder)
+    {
+        foreach ((string node, KnownReports known) in _known)
+        {
+            if (known.Answer?.Replicas.GetValueOrDefault(folder) is not { } report) continue;
+            if (report.HasImage || report.Record?.Standby == node) yield return node;
+        }
+    }
 
     public async Task RunAsync(StandbyCluster cluster, CancellationToken cancellation)
     {

@@ -221,6 +221,7 @@ internal sealed class StandbyRun : IRun
             _world.ThrowFailures();
             Checker.Evidence.Look();
             Checker.CheckKept();
+            _world.Rollbacks.Check();
         }
     }
 }
