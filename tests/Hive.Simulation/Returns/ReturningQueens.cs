@@ -86,6 +86,8 @@ internal sealed class ReturningQueens
     /// <param name="areNodesAway">True if the drones follow a recovery that the leader lacks.</param>
     public void CheckAndRecover(Func<bool> areNodesAway)
     {
+        // A frozen process stands still for its whole time, also if its machine was resumed earlier.
+        while (Cluster.Members.Any(member => member.IsPaused)) RunFor(Quiet);
         Settle();
         var verdicts = new VerdictChecker(Cluster, _comparisons);
         verdicts.Check();
