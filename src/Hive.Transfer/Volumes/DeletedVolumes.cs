@@ -30,6 +30,7 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
             throw new VolumeFailure($"there is no namespace {space}; create it, "
                 + $"or run {ShellCommand.Cite($"hive undelete namespace/{space}")}");
         }
+        if (deleted is not null) await DemandFolderAsync(volume, reporter);
         // The claim comes first, and waits for its volume. So the record is still there if this is interrupted.
         PersistentVolumeClaim claim = await _objects.FindAsync<PersistentVolumeClaim>(space, newName)
             ?? await _objects.CreateAsync(ClaimFor(volume, space, newName));
@@ -44,6 +45,39 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
                 + $"{ShellCommand.Cite($"hive describe pvc {newName} -n {space}")} says why");
         await WarnOfSilentNodeAsync(volume, reporter);
         return claim;
+    }
+
+    /// <summary>A record does not prove that its folder exists. The node's disk may have gone back, or may have had no room for a copy.</summary>
+    private async Task DemandFolderAsync(PersistentVolume volume, IReporter reporter)
+    {
+        // An unused volume has no folder yet, and another node may have the files of one with a standby.
+        if (LocalStorage.IsNew(volume) || StandbyStorage.RecordOf(volume) is not null) return;
+        var folder = NodeFolder.Of(client, volume);
+        if (!await IsKnownToLackAsync(folder)) return;
+
+        string lack = $"{folder.Node} has no folder {folder.Name}";
+        if (!StandbyStorage.IsKeptFolder(folder.Name))
+        {
+            throw new VolumeFailure($"{lack}. If its disk is mounted, only a backup has these files. Nothing was changed");
+        }
+        reporter.Say($"{lack} yet. Waiting, because it may still be copying these files");
+        await _objects.UntilAsync(async () => !await IsKnownToLackAsync(folder), VolumeObjects.Patience,
+            $"{lack}. Repeat this command if `hive why` still offers these files. Nothing was changed");
+    }
+
+    private async Task<bool> IsKnownToLackAsync(NodeFolder folder)
+    {
+        try
+        {
+            Node? node = await _objects.FindAsync<Node>("", folder.Node);
+            if (node is null || VolumeObjects.IsSilent(node)) return false;
+            return !(await folder.DescribeAsync(cancellation)).Exists;
+        }
+        catch (VolumeFailure)
+        {
+            // The caller may not ask that node, or the node does not answer. Pods of the claim then wait for its files.
+            return false;
+        }
     }
 
     private async Task WarnOfSilentNodeAsync(PersistentVolume volume, IReporter reporter)

@@ -23,6 +23,19 @@ public sealed partial class VolumeCommandTests
     }
 
     [Fact]
+    public async Task Deleted_volume_whose_folder_is_gone_gets_no_claim()
+    {
+        await LoadAsync("gone");
+        string folder = await FolderAsync("gone", "drone-1");
+        await DeleteClaimAsync("gone");
+        Directory.Delete(folder, recursive: true);
+
+        (await VolumeAsync("restore", "gone")).MustFail($"drone-1 has no folder {Path.GetFileName(folder)}");
+
+        (await VolumeAsync("remove", "gone", "--yes")).Must();
+    }
+
+    [Fact]
     public async Task Deleted_volume_is_listed_until_it_is_removed()
     {
         PersistentVolume volume = await LoadAsync("removed");

@@ -85,4 +85,6 @@ public static class StandbyStorage
 
     /// <summary>The name of the folder in which a node keeps the snapshot of a fork. One epoch may have several.</summary>
     public static string KeptFolder(string folder, SnapshotId fork) => $"{folder}-kept-{fork}";
+
+    public static bool IsKeptFolder(string name) => name.Contains("-kept-", StringComparison.Ordinal);
 }
