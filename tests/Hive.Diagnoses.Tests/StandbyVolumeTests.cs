@@ -67,6 +67,17 @@ public sealed class StandbyVolumeTests
     }
 
     [Fact]
+    public void Fork_of_a_former_primary_names_its_writable_copy()
+    {
+        long now = _world.Now.ToUnixTimeSeconds();
+        var fork = new StandbyFork("n2", new SnapshotId(7, 9, now - 12), now) { HasOwnCopy = true };
+
+        Diagnosis found = Assert.Single(Why(Well with { LastFork = fork }));
+
+        Assert.Contains("hive volume restore v-kept-7 --node n2", found.Remedy, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Interrupted_rollback_says_how_to_finish()
     {
         long now = _world.Now.ToUnixTimeSeconds();

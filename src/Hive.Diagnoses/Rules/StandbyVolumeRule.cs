@@ -121,7 +121,15 @@ internal static class StandbyVolumeRule
         string cause = $"claim {claim.Name} went back to {Show(fork.BackTo)}, and its pods went on from there. "
             + $"{fork.Node} has the missing writes up to {fork.Kept.Taken}";
         string restore = ShellCommand.Cite($"hive volume restore {folder} --as NAME");
-        return new Finding("standby-fork", cause, $"{restore} gives these files a claim. They expire.")
+        string remedy = $"{restore} gives these files a claim. They expire.";
+        if (fork.HasOwnCopy)
+        {
+            string own = StandbyStorage.KeptFolder(LocalStorage.FolderOf(volume)!, fork.Kept.Epoch);
+            cause += ", and the later ones of its own pods";
+            remedy = $"{ShellCommand.Cite($"hive volume restore {own} --node {fork.Node} --as NAME")} gives all of them a claim. "
+                + $"The files of that moment are in {folder}, and expire.";
+        }
+        return new Finding("standby-fork", cause, remedy)
         {
             Key = $"{fork.Kept}",
             Severity = Severity.Warning,

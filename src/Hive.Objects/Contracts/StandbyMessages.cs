@@ -65,10 +65,10 @@ public sealed record ReplicaReport
     public bool IsLost { get; init; }
 
     /// <summary>
-    /// True if the former primary of the last failover has its writable copy, or the folder that it
-    /// has made of that. Null on other nodes, and for an earlier release.
+    /// The epochs of which the node has a writable copy, or the folder that it has made of one. Null for
+    /// an earlier release.
     /// </summary>
-    public bool? HasKeptFiles { get; init; }
+    public IReadOnlyList<long>? OwnEpochs { get; init; }
 
     /// <summary>True if the image cannot be written. Only <see cref="IsHeld"/> is known then.</summary>
     public bool IsBroken { get; init; }

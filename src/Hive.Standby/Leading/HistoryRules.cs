@@ -169,7 +169,8 @@ internal static class HistoryRules
         {
             if (volume.StraysOn(node).LastOrDefault() is not { } stray) continue;
             SnapshotId? backTo = volume.History.FindLastShared(volume.Locate(node, stray));
-            return record.Next() with { LastFork = new StandbyFork(node, stray, group.UnixSeconds, backTo) };
+            bool hasOwnCopy = stray.Epoch != record.Epoch && volume.ReportOf(node)!.OwnEpochs?.Contains(stray.Epoch) == true;
+            return record.Next() with { LastFork = new StandbyFork(node, stray, group.UnixSeconds, backTo) { HasOwnCopy = hasOwnCopy } };
         }
         return null;
     }

@@ -77,8 +77,9 @@ internal static class ProgressRules
     private static StandbyRecord? NoteKeptFiles(VolumeStanding volume)
     {
         StandbyRecord record = volume.Record;
-        if (volume.CurrentReportOf(record.LastFailover?.From)?.HasKeptFiles is not { } hasFiles) return null;
-        StandbyRecord next = record with { LacksKeptFiles = !hasFiles };
+        if (record.LastFailover is not { } failover) return null;
+        if (volume.CurrentReportOf(failover.From)?.OwnEpochs is not { } epochs) return null;
+        StandbyRecord next = record with { LacksKeptFiles = !epochs.Contains(failover.Epoch) };
         return next == record ? null : next;
     }
 

@@ -71,7 +71,8 @@ public static class RestoreRules
 
         // A pod may be running on the primary of the older record.
         adopted = Recall(adopted, [volume.Record.Primary]) ?? adopted;
-        return adopted with { LastFailover = FindUnnamedWrites(newer, volume, group) ?? newer.LastFailover };
+        StandbyFailover? failover = FindUnnamedWrites(newer, volume, group);
+        return failover is null ? adopted : adopted with { LastFailover = failover, LacksKeptFiles = false };
     }
 
     /// <summary>

@@ -92,18 +92,12 @@ public sealed class ReplicaPlanner(string node, StandbyRecord record)
             IsHeld = state.IsHeld,
             IsServing = IsServing(state),
             IsLost = expectsData && !hasData && !state.HasFolder,
-            HasKeptFiles = HasKeptFiles(state),
+            OwnEpochs = [.. state.Copies.Select(copy => copy.Epoch).Union(state.KeptEpochs)],
             Current = IsServing(state) ? state.CopyOf(record.Epoch)!.SameAs : null,
         };
     }
 
     private bool IsCurrent(long epoch) => IsPrimary && epoch == record.Epoch;
-
-    private bool? HasKeptFiles(ReplicaFacts state)
-    {
-        if (record.LastFailover is not { } failover || failover.From != node) return null;
-        return state.CopyOf(failover.Epoch) is not null || state.KeptEpochs.Contains(failover.Epoch);
-    }
 
     /// <summary>Strays stay until the record names their fork, so that a user hears of it.</summary>
     private ReplicaStep? NextForFork(ReplicaFacts state, SnapshotId[] strays)

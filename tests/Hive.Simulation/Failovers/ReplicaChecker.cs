@@ -200,7 +200,17 @@ internal sealed class ReplicaChecker
         BigInteger named = ledger.Snapshots[fork.Kept] & ~common;
         TimeSpan moment = fork.BackTo is null ? TimeSpan.Zero : StatedMoments.Of(fork.BackTo);
         ledger.CheckStatement("the warning standby-fork", moment, ~named);
+        if (fork.Kept.Epoch != record.Epoch) CheckNamedCopy(ledger, fork);
         ledger.Forget(~common & Evidence.WritesBeforeRestore(_world.Names.HolderOf(record.Primary)!));
+    }
+
+    private void CheckNamedCopy(WriteLedger ledger, StandbyFork fork)
+    {
+        SimDrone drone = _world.Names.HolderOf(fork.Node)!;
+        if (Evidence.HasJustLostData(drone) || drone.Disk.Claims.Images.ByFolder.GetValueOrDefault(ledger.Folder) is not { } image) return;
+        BigInteger own = image.Copies.GetValueOrDefault(fork.Kept.Epoch)?.Writes ?? image.KeptCopies.GetValueOrDefault(fork.Kept.Epoch);
+        BigInteger later = own & ~ledger.Snapshots[fork.Kept];
+        Violation.Unless(fork.HasOwnCopy || later.IsZero, "fork-names-the-best-copy", () => $"{drone} has later writes than {fork.Kept}");
     }
 
     private void CheckOffer(string folder, StandbyProblem offer)

@@ -37,6 +37,9 @@ internal sealed class SimImage
     /// <summary>The writes in the kept folders.</summary>
     public BigInteger Kept { get; set; }
 
+    /// <summary>The writes of each writable copy that has become a folder, by its epoch.</summary>
+    public SortedDictionary<long, BigInteger> KeptCopies { get; private init; } = [];
+
     public BigInteger AllWrites => Copies.Values.Select(copy => copy.Writes)
         .Concat(Snapshots.Values.Where(snapshot => snapshot.IsMarked).Select(snapshot => snapshot.Writes))
         .Aggregate(Kept, (all, writes) => all | writes);
@@ -54,6 +57,7 @@ internal sealed class SimImage
         Copies = new(Copies.ToDictionary(pair => pair.Key, pair => new SimFiles(pair.Value.Writes))),
         Snapshots = new(Snapshots),
         Kept = Kept,
+        KeptCopies = new(KeptCopies),
     };
 }
 

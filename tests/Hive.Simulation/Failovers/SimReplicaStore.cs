@@ -62,6 +62,7 @@ internal sealed class SimReplicaStore(string folder, SimDrone drone, SimReplicaH
             HasFolder = HasPlainFolder,
             LinkedEpoch = _image.LinkedEpoch,
             Copies = [.. _image.Copies.Keys.Select(Describe)],
+            KeptEpochs = [.. _image.KeptCopies.Keys],
             Snapshots = whole,
             Labels = _image.Snapshots
                 .Where(pair => pair.Value.Label is not null)
@@ -161,6 +162,7 @@ internal sealed class SimReplicaStore(string folder, SimDrone drone, SimReplicaH
                 break;
             case ReplicaStep.KeepCopy keep:
                 if (world.Plan.Mutant != Mutant.FormerCopyIsNotKept) _image.Kept |= _image.Copies[keep.Epoch].Writes;
+                _image.KeptCopies[keep.Epoch] = _image.Copies[keep.Epoch].Writes;
                 _image.Copies.Remove(keep.Epoch);
                 break;
             case ReplicaStep.KeepSnapshot keep: Keep(keep.Snapshot); break;

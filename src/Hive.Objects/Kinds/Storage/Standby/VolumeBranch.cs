@@ -31,4 +31,9 @@ public sealed record StandbySetback(SnapshotId? BackTo = null)
 /// <summary>A node has shown writes that the volume lacks, because the pods went on with a copy that had gone back.</summary>
 /// <param name="Kept">The snapshot with these writes. The node keeps it as a folder.</param>
 /// <param name="BackTo">The last snapshot that both have. Null if none is known.</param>
-public sealed record StandbyFork(string Node, SnapshotId Kept, long UnixSeconds, SnapshotId? BackTo = null);
+public sealed record StandbyFork(string Node, SnapshotId Kept, long UnixSeconds, SnapshotId? BackTo = null)
+{
+    /// <summary>True if the node was the primary of that snapshot's epoch. Its writable copy may have later writes, and is kept too.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasOwnCopy { get; init; }
+}
