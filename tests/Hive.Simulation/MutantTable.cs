@@ -44,7 +44,8 @@ internal static class MutantTable
     }
 
     /// <summary>Whether a mutant is found within this many seeds.</summary>
-    public static bool IsNoticed(Mutant mutant, ulong from, int limit) => UntilNoticed(new RunOptions(from, mutant), limit).Seeds is not null;
+    public static bool IsNoticed(Mutant mutant, ulong from, int limit) =>
+        UntilNoticed(new RunOptions(from, mutant), limit).Seeds is not null;
 
     private static bool Row(Mutant mutant, Trial[] trials)
     {

@@ -47,7 +47,7 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
         return claim;
     }
 
-    /// <summary>A record does not prove that its folder exists. The node's disk may have gone back, or may have had no room for a copy.</summary>
+    /// <summary>A record does not prove that its folder exists, because the node's disk may have gone back.</summary>
     private async Task DemandFolderAsync(PersistentVolume volume, IReporter reporter)
     {
         // An unused volume has no folder yet, and another node may have the files of one with a standby.

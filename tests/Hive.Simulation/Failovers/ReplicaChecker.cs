@@ -166,7 +166,8 @@ internal sealed class ReplicaChecker
             string folder = LocalStorage.FolderOf(after.Value)!;
             if (next.Setback is not null && old.Setback is null) NoteSetback(next);
             if (!next.IsUnconfirmed && next.Epoch > old.Epoch) NoteEpoch(LedgerOf(folder), old, next);
-            if (old.IsUnconfirmed && next is { IsUnconfirmed: false, LastFailover: { } named }) NoteAdoptedFailover(LedgerOf(folder), named);
+            bool isConfirmed = old.IsUnconfirmed && !next.IsUnconfirmed;
+            if (isConfirmed && next.LastFailover is { } named) NoteAdoptedFailover(LedgerOf(folder), named);
             if (!next.IsUnconfirmed && next.LastFork is { } fork && fork != old.LastFork) NoteFork(LedgerOf(folder), next, fork);
             if (next.Problem is { Offer: not null } offer && offer != old.Problem) CheckOffer(folder, offer);
         }

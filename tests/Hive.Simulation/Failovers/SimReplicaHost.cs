@@ -67,6 +67,7 @@ internal sealed class SimReplicaHost(SimDrone drone, SimProcess process, PodsWor
     /// <summary>The process takes this order for a current one.</summary>
     private void Remind(ReplicaOrder? order)
     {
-        if (order is not null) process.Run(() => drone.Process!.Standby!.FollowAsync([order], showsIdleCopies: false, CancellationToken.None));
+        if (order is null) return;
+        process.Run(() => drone.Process!.Standby!.FollowAsync([order], showsIdleCopies: false, CancellationToken.None));
     }
 }

@@ -100,7 +100,8 @@ internal sealed class QueenOwner(Timeline timeline, Trace trace, SimRandom rando
 
     private void TakeSnapshots()
     {
-        static (string, SimFile)[] CopyFiles(SimMember machine) => [.. machine.Disk.Files.Select(name => (name, machine.Disk[name].Copy()))];
+        static (string, SimFile)[] CopyFiles(SimMember machine) =>
+            [.. machine.Disk.Files.Select(name => (name, machine.Disk[name].Copy()))];
         _snapshots.Add(new Snapshots(Machines.ToDictionary(machine => machine.Id, CopyFiles), Guests?.TakeSnapshots()));
     }
 

@@ -23,7 +23,8 @@ internal sealed class ReturningQueens
 
     /// <param name="runFor">Lets simulated time pass.</param>
     public ReturningQueens(
-        Timeline timeline, Trace trace, SimRandom random, QueensPlan plan, Mutant mutant, Action<TimeSpan> runFor, IMachineGuests? guests = null)
+        Timeline timeline, Trace trace, SimRandom random, QueensPlan plan, Mutant mutant, Action<TimeSpan> runFor,
+        IMachineGuests? guests = null)
     {
         var cluster = new Cluster(timeline, trace, random.Fork(), plan, mutant, new CommittedLog(new KeyModel()));
         (Cluster, _runFor) = (cluster, runFor);
@@ -83,7 +84,7 @@ internal sealed class ReturningQueens
     }
 
     /// <summary>Checks what Hive says about the queens. The owner recovers the cluster if Hive asks for that.</summary>
-    /// <param name="areNodesAway">True if the drones follow a recovery that the leader lacks.</param>
+    /// <param name="areNodesAway">Returns true if the drones follow a recovery that the leader lacks.</param>
     public void CheckAndRecover(Func<bool> areNodesAway)
     {
         // A frozen process stands still for its whole time, also if its machine was resumed earlier.

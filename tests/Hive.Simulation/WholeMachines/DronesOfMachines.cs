@@ -6,7 +6,7 @@ using Hive.Simulation.World;
 
 namespace Hive.Simulation.WholeMachines;
 
-/// <summary>The first drone shares its machine with the first member, and so on. Its volumes and its journal share the queen's fate.</summary>
+/// <summary>The first drone shares its machine with the first member, and so on. Both go back at one moment.</summary>
 internal sealed class DronesOfMachines(PodsWorld world, SimRandom random) : IMachineGuests
 {
     private readonly RemovalNemesis _removals = new(world, random.Fork());

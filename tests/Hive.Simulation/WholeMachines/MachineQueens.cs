@@ -20,7 +20,8 @@ internal sealed class MachineQueens
     private bool _isNemesisInCharge;
 
     /// <param name="runFor">Lets simulated time pass, while the other checkers look.</param>
-    public MachineQueens(PodsWorld world, SimRandom random, RunOptions options, IReadOnlyList<ControlMember> controls, Action<TimeSpan> runFor)
+    public MachineQueens(
+        PodsWorld world, SimRandom random, RunOptions options, IReadOnlyList<ControlMember> controls, Action<TimeSpan> runFor)
     {
         _world = world;
         QueensPlan plan = Draw(random.Fork(), options);

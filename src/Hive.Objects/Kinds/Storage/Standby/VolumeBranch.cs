@@ -33,7 +33,7 @@ public sealed record StandbySetback(SnapshotId? BackTo = null)
 /// <param name="BackTo">The last snapshot that both have. Null if none is known.</param>
 public sealed record StandbyFork(string Node, SnapshotId Kept, long UnixSeconds, SnapshotId? BackTo = null)
 {
-    /// <summary>True if the node was the primary of that snapshot's epoch. Its writable copy may have later writes, and is kept too.</summary>
+    /// <summary>True if the node was the primary then. Its writable copy may have later writes, and is kept too.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasOwnCopy { get; init; }
 }
