@@ -14,6 +14,9 @@ internal sealed class BackupAttempt(
     /// <summary>See <see cref="BackupOrder.IsEnabling"/>.</summary>
     public bool IsEnabling { get; init; }
 
+    /// <summary>See <see cref="BackupOrder.AwaitsFirstRepository"/>.</summary>
+    public bool IsFirst { get; init; }
+
     /// <summary>The record of the repository as far as this queen knows it without restic.</summary>
     public required KnownRepository Place { get; init; }
 
@@ -27,7 +30,7 @@ internal sealed class BackupAttempt(
     public async Task RunAsync(BackupRun run, CancellationToken cancellation)
     {
         string? oldRestic = await _repository.JudgeResticAsync(cancellation);
-        BackupCatalog catalog = await _repository.PrepareAsync(IsEnabling, cancellation);
+        BackupCatalog catalog = await _repository.PrepareAsync(mayCreate: IsEnabling || IsFirst, cancellation);
         KnownRepository known = await RecognizeAsync(catalog, run.Owner, cancellation);
         string[] warnings = [.. new[] { oldRestic, restic.HasChangedPassword ? RepositoryPassword.Changed : null }.OfType<string>()];
         Status = Status with { Opened = _now, Warning = warnings.Length > 0 ? BackupStatus.Summary(warnings) : null };

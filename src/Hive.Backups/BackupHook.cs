@@ -27,6 +27,9 @@ internal sealed record BackupHook(string Annotation, string[] Command, string? C
     /// <summary>True if the backup stays complete when the command fails.</summary>
     public bool MayFail { get; init; }
 
+    /// <summary>True for a hook that was written for another program, and may never have worked on this cluster.</summary>
+    public bool IsOfVelero => VeleroCommands.Contains(Annotation);
+
     /// <summary>Returns null if the pod has no such hook.</summary>
     /// <param name="phase"><see cref="BackupHookRights.Before"/> or <see cref="BackupHookRights.After"/>.</param>
     public static BackupHook? Of(Pod pod, string phase)

@@ -179,6 +179,7 @@ internal sealed class BackupKeeper(ClusterFile cluster, QueenEntry self, Storage
             attempt = new BackupAttempt(restic, lease, _history, begun, () => OrderOf(queen), Tell)
             {
                 IsEnabling = order.IsEnabling,
+                IsFirst = order.AwaitsFirstRepository,
                 Place = new KnownRepository(order.Address.Text, Id: "", self.Name, sharesDisk),
             };
             await attempt.RunAsync(run, cancellation);

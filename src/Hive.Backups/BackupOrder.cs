@@ -28,6 +28,17 @@ internal sealed class BackupOrder(StoreSnapshot state)
     /// <summary>True if <c>hive backup enable</c> has named the address, so that a queen may create or adopt a repository there.</summary>
     public bool IsEnabling => HasPermit || IsEnabledByEarlierRelease;
 
+    /// <summary>True until the cluster has opened any repository. A missing one is then no sign of a lost disk.</summary>
+    public bool AwaitsFirstRepository
+    {
+        get
+        {
+            BackupRecords ofLastAttempt = BackupRecords.Read(repository: null, key => state.Get(key)?.Value.ToArray());
+            bool hasHadOne = state.Get(KnownRepository.Key) is not null || ofLastAttempt.Status.Written is not null;
+            return !hasHadOne;
+        }
+    }
+
     private bool HasPermit =>
         state.Get(KnownRepository.PermitKey) is { } permit && Encoding.UTF8.GetString(permit.Value.Span) == Address.Text;
 

@@ -21,7 +21,7 @@ internal sealed record KnownRepository(
 
     /// <summary>
     /// Has an address from <c>hive backup enable</c> until a queen has opened it. Only then may a queen
-    /// create a repository.
+    /// create a repository, apart from the cluster's first one.
     /// </summary>
     public static readonly byte[] PermitKey = Encoding.UTF8.GetBytes(BackupStatus.Prefix + "permit");
 

@@ -119,7 +119,13 @@ internal sealed class VolumeBackup(BackupRepository repository, KubernetesClient
             ? await _turns.RunAsync(pod.Namespace, Run, Withdrawal, cancellation)
             : await _turns.FinishAsync(pod.Namespace, Run, cancellation);
         if (problem is not null && command.MayFail) Remarks.Add($"{name} has failed, which its on-error allows: {problem}");
-        return problem is null || command.MayFail ? null : $"{name} has failed: {problem}";
+        if (problem is null || command.MayFail) return null;
+
+        // A copy without its hook is better than none in every backup. The backup still counts as incomplete.
+        bool copiesAnyway = hook == BackupHooks.Before && command.IsOfVelero && _turns.EndOf(pod.Namespace) is null;
+        if (!copiesAnyway) return $"{name} has failed: {problem}";
+        Problems.Add($"{name} has failed, so its volumes were copied as they are: {problem}");
+        return null;
 
         Task<string?> Run(CancellationToken token) => BackupHooks.RunAsync(client, pod, command, token);
         string? Withdrawal() =>

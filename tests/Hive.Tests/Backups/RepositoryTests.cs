@@ -129,6 +129,22 @@ public sealed class RepositoryTests
     }
 
     [Fact]
+    public async Task Setting_creates_only_the_first_repository_of_a_cluster()
+    {
+        Needs.Installed("restic");
+        await using TestCluster cluster = await TestCluster.StartAsync(queens: 1);
+        string first = Directory.CreateDirectory(Path.Combine(cluster.Folder, "first")).FullName;
+        string second = Directory.CreateDirectory(Path.Combine(cluster.Folder, "second")).FullName;
+        (await cluster.KubectlAsync("-n", "kube-system", "create", "secret", "generic", "hive-backup", "--from-literal=password=p")).Must();
+
+        (await cluster.HiveAsync("config", "set", "backupRepository", first)).Must();
+        (await cluster.HiveAsync("backup", "now")).Must();
+
+        (await cluster.HiveAsync("config", "set", "backupRepository", second)).Must();
+        (await cluster.HiveAsync("backup", "now")).MustFail("no repository is found");
+    }
+
+    [Fact]
     public async Task Restic_without_progress_is_ended()
     {
         Needs.Installed("restic");

@@ -84,6 +84,21 @@ public sealed class WholeRestoreTests(BackedUpCluster hive) : IClassFixture<Back
     }
 
     [Fact]
+    public async Task Volume_is_copied_although_a_velero_hook_fails()
+    {
+        const string Hook = "pre.hook.backup.velero.io/command";
+        byte[] rows = await hive.WriteRowsAsync();
+        await Api.AnnotateAsync(await Api.GetAsync<Pod>("shop", "db"), (Hook, "/no/such/program"));
+
+        ToolResult backup = await hive.RunAsync("backup", "enable", await hive.QuickRepositoryAsync("unhooked"));
+        await Api.AnnotateAsync(await Api.GetAsync<Pod>("shop", "db"), (Hook, null));
+
+        backup.MustFail("so its volumes were copied as they are");
+        await hive.MustAsync("backup", "restore", "namespace", "shop", "--as", "unhooked");
+        Assert.Equal(rows, await File.ReadAllBytesAsync(await hive.FileAsync("rows", "unhooked")));
+    }
+
+    [Fact]
     public async Task Local_claim_grows_under_the_class_of_an_earlier_release()
     {
         await PatchAsync(VolumeObjects.PathOf<StorageClass>("", "local"), """{"allowVolumeExpansion": null}""");
