@@ -107,7 +107,7 @@ internal static class Shrinking
     {
         var best = options with { Length = failed.Plan.Length };
         string promise = failed.Broken!;
-        for (long bit = 1; bit <= (long)failed.Plan.Faults; bit <<= 1)
+        for (long bit = 1; bit > 0; bit <<= 1)
         {
             if (!failed.Plan.Faults.HasFlag((Faults)bit)) continue;
             var smaller = best with { Without = best.Without | (Faults)bit };
