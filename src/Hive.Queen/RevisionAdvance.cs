@@ -12,7 +12,7 @@ namespace Hive.Queen;
 public static class RevisionAdvance
 {
     /// <summary>
-    /// The revision is raised by at least the first number, plus the second one for every second
+    /// The revision is raised by the first number, plus the second one for every second
     /// since the state's last entry. No cluster writes that fast, so the result is above every
     /// revision that was handed out.
     /// </summary>
@@ -23,7 +23,7 @@ public static class RevisionAdvance
     public static Revision Past(Revision revision, WallTime last, WallTime now)
     {
         long seconds = Math.Max(0, (now.Ticks - last.Ticks) / TimeSpan.TicksPerSecond);
-        long advance = Math.Max(AtLeast, Math.Min(seconds, StoreLimits.HighestAdvance / EachSecond) * EachSecond);
+        long advance = AtLeast + (Math.Min(seconds, StoreLimits.HighestAdvance / EachSecond) * EachSecond);
         return new Revision(Math.Min(revision.Value + advance, StoreLimits.HighestAdvance));
     }
 

@@ -97,9 +97,12 @@ public class RecoveryTests
         await using LocalCluster cluster = await LocalCluster.StartAsync(1);
         await cluster.MustPutAsync(0, "k", "v");
         await cluster.KillAsync(0);
-        RecoveryPlan soon = QueenRecovery.Inspect(OptionsOf(cluster, 0), Now);
+        WallTime end = QueenRecovery.Inspect(OptionsOf(cluster, 0), Now).LastAt;
+        RecoveryPlan soon = QueenRecovery.Inspect(OptionsOf(cluster, 0), end);
+        RecoveryPlan again = QueenRecovery.Inspect(OptionsOf(cluster, 0), new WallTime(end.Ticks + TimeSpan.TicksPerMinute));
         RecoveryPlan late = QueenRecovery.Inspect(OptionsOf(cluster, 0), new WallTime(Now.Ticks + TimeSpan.FromDays(365).Ticks));
         Assert.Equal(soon.Revision.Value + RevisionAdvance.AtLeast, soon.GoesOnAt.Value);
+        Assert.Equal(soon.GoesOnAt.Value + (60 * RevisionAdvance.EachSecond), again.GoesOnAt.Value);
         Assert.True(late.GoesOnAt.Value >= late.Revision.Value + 364L * 86_400 * RevisionAdvance.EachSecond);
     }
 }
