@@ -75,6 +75,7 @@ public sealed class VolumeHistory
     public bool IsStray(string node, SnapshotId snapshot, long? label)
     {
         if (label is null || _record.Branches.Count == 0 || IsOlderThanBranches(snapshot)) return false;
+        if (IsDisplaced(snapshot)) return true;
         SnapshotPlace place = Locate(snapshot, label);
         if (!IsForked(place)) return false;
 
@@ -82,6 +83,12 @@ public sealed class VolumeHistory
         bool isOwn = _branches.Any(branch => branch.Node == node && branch.Epoch == snapshot.Epoch);
         return !isOwn && !MayBePromoted(node, snapshot) && !IsUndone(place);
     }
+
+    /// <summary>True if the present data descends from a later snapshot with the same number. The branches cannot show that.</summary>
+    internal bool IsDisplaced(SnapshotId snapshot) => _trunk.Any(branch => branch.RepeatsFrom is { } first
+        && snapshot.Epoch == first.Epoch
+        && snapshot.Number >= first.Number
+        && snapshot.UnixSeconds < first.UnixSeconds);
 
     /// <summary>
     /// True if a snapshot of the primary is an ancestor of the present data, or was one until a user's
@@ -159,7 +166,7 @@ public sealed class VolumeHistory
         snapshot.Epoch < _record.Origin || snapshot.Order.CompareTo((_branches[0].Epoch, StartOf(_branches[0]))) <= 0;
 
     /// <summary>True if a later position of its branch has an earlier time, as after a resume with an older memory.</summary>
-    private bool IsRepetition(SnapshotPlace place)
+    internal bool IsRepetition(SnapshotPlace place)
     {
         IEnumerable<SnapshotPlace?> known = _trunk.Select(branch => branch.Base).Append(_record.Reached);
         return known.Any(other => other?.Branch == place.Branch

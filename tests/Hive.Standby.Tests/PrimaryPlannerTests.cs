@@ -216,6 +216,31 @@ public sealed class PrimaryPlannerTests
     }
 
     [Fact]
+    public void Offer_of_a_former_primary_that_went_back_names_the_moment_of_its_setback()
+    {
+        var failover = new StandbyFailover("b", Well.Epoch, At(5), Now, new StandbySetback(At(2)));
+        StandbyRecord record = Well with { Epoch = Well.Epoch + 1, Base = At(5), HasCopy = false, LastFailover = failover };
+
+        StandbyProblem problem = Plan(Volume(record, null, Copy(6)))[0].Problem!;
+
+        Assert.Equal(("b", At(2).UnixSeconds), (problem.Offer, problem.Moment));
+    }
+
+    [Fact]
+    public void Stray_snapshot_is_named_although_its_node_has_a_plain_folder()
+    {
+        const long Former = 70, Present = 71;
+        VolumeBranch[] branches = [new(Former, Well.Epoch, "a"), new(Present, Well.Epoch, "a", new SnapshotPlace(At(2), Former))];
+        Dictionary<string, long> labels = new() { [$"{At(2)}"] = Former, [$"{At(3)}"] = Former };
+        ReplicaReport primary = Serving(2) with { Labels = labels, Mount = Present };
+        ReplicaReport other = Copy(3) with { Labels = labels, HasFolder = true };
+
+        StandbyRecord next = Plan(Volume(Well with { Branches = branches, HasCopy = false }, primary, other))[0];
+
+        Assert.Equal(("b", At(3)), (next.LastFork?.Node, next.LastFork?.Kept));
+    }
+
+    [Fact]
     public void Offer_under_a_restored_record_promises_no_moment()
     {
         StandbyProblem problem = Plan(Volume(Well with { IsUnconfirmed = true }, null, Copy(5)))[0].Problem!;

@@ -25,7 +25,9 @@ public static class Epochs
         SnapshotId backTo = volume.FindLastShared(node, newest) ?? new SnapshotId(record.Origin, 0, 0);
         var failover = new StandbyFailover(record.Primary, record.Epoch, backTo, unixSeconds, record.Setback);
         bool lacksFiles = volume.CurrentPrimaryReport is { IsLost: true } or { HasFolder: true };
-        return Begin(record, node, volume.Locate(node, newest)) with { LastFailover = failover, LacksKeptFiles = lacksFiles };
+        StandbyRecord next = Begin(record, node, volume.Locate(node, newest));
+        VolumeBranch begun = next.Branches[^1] with { RepeatsFrom = volume.FindFirstRepetition(node, newest) };
+        return next with { Branches = [.. next.Branches.SkipLast(1), begun], LastFailover = failover, LacksKeptFiles = lacksFiles };
     }
 
     internal static StandbyRecord AfterRollback(VolumeStanding volume, SnapshotId goal, SnapshotId final)

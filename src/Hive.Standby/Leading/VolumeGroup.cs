@@ -98,8 +98,24 @@ public sealed record VolumeStanding(string Name, StandbyRecord Record, IReadOnly
     internal SnapshotPlace Locate(string node, SnapshotId snapshot) => History.Locate(snapshot, ReportOf(node)?.LabelOf(snapshot));
 
     /// <inheritdoc cref="VolumeHistory.FindLastShared"/>
-    internal SnapshotId? FindLastShared(string node, SnapshotId snapshot) =>
-        Mutant == StandbyMutant.OldCopyGetsNewStamp ? snapshot : History.FindLastShared(Locate(node, snapshot));
+    internal SnapshotId? FindLastShared(string node, SnapshotId snapshot)
+    {
+        if (Mutant == StandbyMutant.OldCopyGetsNewStamp) return snapshot;
+
+        // A machine that has resumed with its memory keeps its branch, so its snapshot seems to fork later than it does.
+        List<SnapshotId?> bounds = [History.FindLastShared(Locate(node, snapshot))];
+        if (FindFirstRepetition(node, snapshot) is { } first) bounds.Add(History.FindLastShared(Locate(node, first)));
+        if (Record.LastFailover is { Setback: { } setback } failover && (failover.From, failover.Epoch) == (node, snapshot.Epoch))
+        {
+            bounds.Add(setback.BackTo);
+        }
+        return bounds.Contains(null) ? null : bounds.MinBy(bound => bound!.UnixSeconds);
+    }
+
+    /// <summary>Finds the node's first snapshot, up to this one, whose number the history knows from an earlier time.</summary>
+    internal SnapshotId? FindFirstRepetition(string node, SnapshotId last) => SnapshotsOn(node)
+        .Where(snapshot => snapshot.Epoch == last.Epoch && snapshot.Number <= last.Number)
+        .FirstOrDefault(snapshot => History.IsRepetition(Locate(node, snapshot)));
 
     /// <summary>Finds the moment up to which the primary's files have all writes. Returns null if none is known.</summary>
     internal SnapshotId? FindLastSharedByPrimary()
@@ -109,8 +125,12 @@ public sealed record VolumeStanding(string Name, StandbyRecord Record, IReadOnly
     }
 
     /// <inheritdoc cref="VolumeHistory.IsStray"/>
-    internal IEnumerable<SnapshotId> StraysOn(string node) =>
-        SnapshotsOn(node).Where(snapshot => History.IsStray(node, snapshot, ReportOf(node)!.LabelOf(snapshot)));
+    internal IEnumerable<SnapshotId> StraysOn(string node)
+    {
+        // A node with a plain folder cannot take over, but its snapshots can still have the only copy of writes.
+        if (ReportOf(node) is not { IsBroken: false } report) return [];
+        return report.Snapshots.Where(snapshot => History.IsStray(node, snapshot, report.LabelOf(snapshot)));
+    }
 
     internal SnapshotId[] SnapshotsOn(string? node)
     {

@@ -19,6 +19,10 @@ public sealed class StandbySimulationTests
         Assert.Null(Run.Execute(new RunOptions(6) { Scenario = Scenario.Standby }).Broken);
 
     [Fact]
+    public void Snapshot_whose_number_a_resumed_primary_has_repeated_is_kept() =>
+        Assert.Null(Run.Execute(new RunOptions(268) { Scenario = Scenario.Standby }).Broken);
+
+    [Fact]
     public void Deleted_copy_of_a_former_primary_is_found() =>
         Assert.True(MutantTable.IsNoticed(Mutant.FormerCopyIsNotKept, from: 1, limit: 30));
 }

@@ -17,6 +17,12 @@ public sealed record VolumeBranch(long Id, long Epoch, string Node, SnapshotPlac
     /// <summary>For a rollback, the last snapshot of the writes that the user has given up.</summary>
     public SnapshotPlace? Undone { get; init; }
 
+    /// <summary>
+    /// Set if <see cref="Base"/> is from a machine that had resumed with an older memory. It is the first
+    /// known snapshot whose number that machine gave out a second time.
+    /// </summary>
+    public SnapshotId? RepeatsFrom { get; init; }
+
     [JsonIgnore]
     public bool IsMount => Id != Epoch;
 }
