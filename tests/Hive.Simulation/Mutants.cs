@@ -189,6 +189,7 @@ internal static class Mutations
         >= Mutant.ElectionIgnoresDisks and <= Mutant.LateReadAnswerDropped => Scenario.Slow,
         >= Mutant.FirstCallerIsMember and <= Mutant.RelocationByMajority => Scenario.Moves,
         Mutant.HistoriesAreNotCompared or Mutant.SoleVoterNeverYields => Scenario.Returns,
+        Mutant.RollbackGoesUnnoticed => Scenario.Machines,
         Mutant.StallGoesUnnoticed => Scenario.Stalls,
         >= Mutant.SessionsExpireByLogTime and <= Mutant.NewLeaderShortensSessions => Scenario.Sessions,
         >= Mutant.FencedWriterSurvives => Scenario.Standby,

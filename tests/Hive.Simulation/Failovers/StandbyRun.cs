@@ -79,6 +79,7 @@ internal sealed class StandbyRun : IRun
         _nodeFaults.Heal();
         _volumeFaults.Heal();
         _queens?.Heal();
+        if (_queens is { HasLostClaims: true }) return;
         Recover();
         if (NeedsBackup || Checker.HasCopyTakenOver) return;
         CheckRollout();
@@ -191,8 +192,7 @@ internal sealed class StandbyRun : IRun
     {
         (long, long) before = (_leaders.Messages, Checker.RecordWrites);
         RunFor(Calm);
-        bool hasRested = before == (_leaders.Messages, Checker.RecordWrites);
-        Violation.Unless(hasRested, "idle-volume-rests", () => $"{DescribeRecords()}\n{_leaders.DescribeAnswers()}");
+        Violation.Unless(before == (_leaders.Messages, Checker.RecordWrites), "idle-volume-rests", DescribeRecords);
         Violation.Unless(IsWell, "volumes-recover", DescribeRecords);
     }
 
@@ -202,7 +202,8 @@ internal sealed class StandbyRun : IRun
         Violation.Unless(wrong.Length == 0, "shown-pods-run", () => string.Join('\n', wrong));
     }
 
-    private string DescribeRecords() => string.Join('\n', _owner.Records.Select(StandbyJson.Write));
+    private string DescribeRecords() =>
+        string.Join('\n', _owner.Records.Select(StandbyJson.Write).Append(_leaders.DescribeAnswers()));
 
     private void Tick() => _timeline.After(Beat, () =>
     {

@@ -11,8 +11,11 @@ internal sealed class MachineQueens
     /// <summary>The real members cause these by themselves.</summary>
     public const Faults ReplacedFaults = Faults.LeaderChange | Faults.Restore | Faults.OldRecords | Faults.StaleLists;
 
-    /// <summary>The checkers compare the moments that Hive names with a right clock. Usurpers would leave the drones no leader.</summary>
-    private const Faults AbsentFaults = Faults.WallSteps | Faults.Usurp;
+    /// <summary>
+    /// The checkers compare the moments that Hive names with a right clock. Fencing allows clocks a
+    /// difference of 0.1 %, far less than this drift. Usurpers would leave the drones no leader.
+    /// </summary>
+    private const Faults AbsentFaults = Faults.WallSteps | Faults.Drift | Faults.Usurp;
 
     private readonly PodsWorld _world;
     private readonly ServingLeader _leader;
@@ -35,6 +38,9 @@ internal sealed class MachineQueens
     public (string What, long Count)[] Counts =>
         [.. _queens.Counts, ("clusters that went back", _leader.Rollbacks), ("reported", _world.Rollbacks.Reports)];
 
+    /// <inheritdoc cref="ServingLeader.HasLostClaims"/>
+    public bool HasLostClaims => _leader.HasLostClaims;
+
     /// <inheritdoc cref="ServingLeader.Look"/>
     public void Look()
     {
@@ -45,6 +51,7 @@ internal sealed class MachineQueens
     public void StartFaults()
     {
         _isNemesisInCharge = true;
+        _leader.NoteClaims();
         _queens.Start();
     }
 

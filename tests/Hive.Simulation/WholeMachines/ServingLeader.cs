@@ -40,6 +40,9 @@ internal sealed class ServingLeader : IConsensus
     /// <summary>How often the drones got a leader that lacks acknowledged writes.</summary>
     public int Rollbacks { get; private set; }
 
+    /// <summary>True if the owner has recovered a member that never had the claims, and no other member leads.</summary>
+    public bool HasLostClaims => _office is null && _cluster.Members.Any(member => Leads(member) && !KnowsClaims(member));
+
     public LogTime Now => Member?.Core!.Raft.Now.Log ?? _world.Log.Store.LastStamp.Log;
 
     /// <summary>Null while no process serves.</summary>
@@ -53,7 +56,7 @@ internal sealed class ServingLeader : IConsensus
     /// <summary>Follows the elections of the members. Call it many times a second.</summary>
     public void Look()
     {
-        SimMember? best = _cluster.Members.Where(Leads).MaxBy(RankOf);
+        SimMember? best = _cluster.Members.Where(Leads).Where(KnowsClaims).MaxBy(RankOf);
         if (_office is { } office && !IsHeldBy(office, best)) EndOffice();
         if (_office is not null || best is null) return;
 
@@ -67,11 +70,16 @@ internal sealed class ServingLeader : IConsensus
         BeginOffice(best);
     }
 
+    /// <summary>From now on, the drones reach no leader whose history lacks the present claims.</summary>
+    public void NoteClaims() => _state.HasClaims = true;
+
     private static bool Leads(SimMember member) =>
         member is { IsLeader: true, Address.Segment: 0 } && member.Store!.AppliedTerm == member.Core!.Raft.Term;
 
     private static bool IsHeldBy(Office office, SimMember? member) =>
         member == office.Member && member.Life == office.Life && member.Core!.Raft.Term == office.Term;
+
+    private bool KnowsClaims(SimMember leader) => !_state.HasClaims || _tree.StateOf(leader).HasClaims;
 
     /// <summary>Drones prefer the latest epoch. Within it, they stay with the history that they know.</summary>
     private (long Epoch, bool GoesOn, Term Term) RankOf(SimMember leader) =>

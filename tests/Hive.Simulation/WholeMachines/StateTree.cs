@@ -15,6 +15,9 @@ internal sealed class StateNode(StateNode? parent, Entry? entry, byte[] command)
 
     public byte[] Command => command;
 
+    /// <summary>True if this state or an earlier one has had the database's claims.</summary>
+    public bool HasClaims { get; set; } = parent?.HasClaims == true;
+
     /// <summary>Returns the states after an earlier one, up to this one. Returns null if this one does not descend from it.</summary>
     public List<StateNode>? PathFrom(StateNode earlier)
     {
