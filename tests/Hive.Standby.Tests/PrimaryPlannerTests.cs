@@ -241,6 +241,16 @@ public sealed class PrimaryPlannerTests
     }
 
     [Fact]
+    public void Change_to_local_is_taken_back_if_the_primary_went_back_to_before_it()
+    {
+        StandbyRecord ended = Well.Next() with { IsUnconfirmed = true, IsEnded = true, Change = new(StandbyChangeKind.ToLocal) };
+
+        StandbyRecord next = Plan(Volume(ended, Serving(5), Copy() with { Record = ended, HasImage = false }))[0];
+
+        Assert.Equal((false, false, null), (next.IsUnconfirmed, next.IsEnded, next.Change));
+    }
+
+    [Fact]
     public void Offer_under_a_restored_record_promises_no_moment()
     {
         StandbyProblem problem = Plan(Volume(Well with { IsUnconfirmed = true }, null, Copy(5)))[0].Problem!;

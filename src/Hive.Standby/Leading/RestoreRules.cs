@@ -33,6 +33,10 @@ public static class RestoreRules
         if (!record.IsUnconfirmed) return null;
         if (!HasWitnesses(volume) || FindOtherHolder(volume) is not null) return null;
 
+        // The class ended with a plain folder on the primary. If that node has an image again, it went back to before the change.
+        bool hasLostItsEnd = record.IsEnded && volume.LastPrimaryReport is { HasImage: true, HasFolder: false, IsBroken: false };
+        if (hasLostItsEnd) record = record with { IsEnded = false, Change = null };
+
         bool changesClass = record.Change?.Kind is StandbyChangeKind.FromLocal or StandbyChangeKind.ToLocal;
         return record with
         {
