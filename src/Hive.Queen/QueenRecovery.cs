@@ -24,6 +24,9 @@ public sealed record RecoveryPlan(
 {
     /// <summary>False while an upgrade is unfinished. Members of the earlier release could not join a cluster with an epoch.</summary>
     public bool BeginsEpoch { get; init; }
+
+    /// <summary>Where the cluster believes the survivor to be. A recovery does not change that.</summary>
+    public ImmutableArray<string> PeerUrls { get; init; } = [];
 }
 
 /// <summary>
@@ -117,7 +120,8 @@ public static class QueenRecovery
             [.. MemberAttributes.Describe(known).Where(m => m.Id != options.Self)], damage);
         ClusterEpoch[] epochs = [newest.Epoch, storage.RememberedEpoch, DismissalFile.Read(options.Disk)?.LaterEpoch ?? default];
         bool beginsEpoch = epochs.Max() != default || !known.Members.Any(IsOfEarlierRelease);
-        return (plan with { BeginsEpoch = beginsEpoch }, self, last, epochs.Max());
+        ImmutableArray<string> peerUrls = MemberAttributes.Decode(self.Attributes).PeerUrls;
+        return (plan with { BeginsEpoch = beginsEpoch, PeerUrls = peerUrls }, self, last, epochs.Max());
     }
 
     /// <summary>A member that has not run yet has announced no level.</summary>

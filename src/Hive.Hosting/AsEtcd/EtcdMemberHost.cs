@@ -50,8 +50,9 @@ internal static class EtcdMemberHost
         {
             QueenOptions options = member(identity.ToOptions(folder)) with { PeerListen = listen, Tls = peerTls };
             var forced = new ForcedCluster(folder);
+            string? advertised = flags.Has("initial-advertise-peer-urls") ? flags["initial-advertise-peer-urls"] : null;
             // As in etcd, the flag has no effect on a first start.
-            if (known is not null && flags.IsOn("force-new-cluster")) forced.Recover(options, log);
+            if (known is not null && flags.IsOn("force-new-cluster")) forced.Recover(options, advertised, log);
             else forced.End();
             await store.StartAsync(options, server, lifetime.Stop);
         }

@@ -18,7 +18,8 @@ internal sealed class ForcedCluster(string folder)
     /// </summary>
     /// <exception cref="QueenStartException">The member has no state that can be opened.</exception>
     /// <exception cref="UsageException">The flag is left from the last start, and members were added since.</exception>
-    public void Recover(QueenOptions options, ILogger log)
+    /// <param name="advertised">The value of <c>--initial-advertise-peer-urls</c>. Null if the flag is not given.</param>
+    public void Recover(QueenOptions options, string? advertised, ILogger log)
     {
         var now = new WallTime(TimeProvider.System.GetUtcNow().UtcTicks);
         RecoveryPlan plan = QueenRecovery.Inspect(options, now);
@@ -37,6 +38,11 @@ internal sealed class ForcedCluster(string folder)
         }
         WholeFiles.Write(_mark, "");
         if (plan.Damage is { } damage) log.EtcdWarning($"this member may lack writes, because {damage}. Check your data");
+        if (advertised is not null && !advertised.Split(',').Intersect(plan.PeerUrls).Any())
+        {
+            string update = ShellCommand.Cite($"etcdctl member update {options.Self} --peer-urls {advertised}");
+            log.EtcdWarning($"this member keeps its peer URL {string.Join(',', plan.PeerUrls)}. Before you add members, run {update}");
+        }
         log.EtcdWarning("remove --force-new-cluster now. Once members are added, this member does not start with that flag");
     }
 

@@ -64,13 +64,17 @@ internal static class RebuildText
         {
             string silent = string.Join(", ", progress.Silent.Select(id => NameOf(id, progress)));
             if (progress.SeemsNew && !hasLeader) return $"this queen has no data yet, and waits for {silent} to start";
-            return $"rebuilding: {done}, and waits for {silent}. If a majority is gone for good, {Recover}"
+            return $"rebuilding: {done}, and waits for {silent}. If a majority is gone for good, {RecoveryOf(options)}"
                 + (progress.IsOnlyRemembered ? $". To begin an empty cluster instead, delete {Rosters(options.MarkPath)}" : "");
         }
         if (!progress.IsMajorityLost) return $"rebuilding: {done}, and waits for {(hasLeader ? "the leader" : "another queen to lead")}";
-        return $"rebuilding: no majority of the known queens has the cluster's data. Start the other queens. If there are none, {Recover}. "
-            + Empty(options);
+        return $"rebuilding: no majority of the known queens has the cluster's data. Start the other queens. "
+            + $"If there are none, {RecoveryOf(options)}. {Empty(options)}";
     }
+
+    private static string RecoveryOf(QueenOptions options) => options.RunsAsEtcd
+        ? "start the member with the most data once with --force-new-cluster, or restore a backup with `hive snapshot restore`"
+        : Recover;
 
     private static string Empty(QueenOptions options) =>
         $"To begin an empty cluster instead, move away on every queen its folder, its mark ({options.MarkPath}) and {Rosters("it")}";

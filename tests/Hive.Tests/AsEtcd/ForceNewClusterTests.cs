@@ -83,6 +83,22 @@ public sealed class ForceNewClusterTests : IAsyncLifetime, IDisposable
         Assert.Matches($"etcdctl member add.*{Force}", advice);
     }
 
+    [Fact]
+    public async Task Survivor_at_another_address_takes_members_after_the_advised_update()
+    {
+        await FoundAndWriteAsync();
+        await KillAllAsync();
+        Start(0, "--listen-peer-urls", Peer(1), "--initial-advertise-peer-urls", Peer(1), Force);
+        await First.UntilAsync("/health", log: Logs);
+
+        string advice = _running[0].Lines.Single(line => line.Contains("`etcdctl member update", StringComparison.Ordinal));
+        await First.MustAsync(advice.Split('`')[1].Split(' ')[1..]);
+
+        await First.MustAsync("member", "add", $"m{Added}", "--peer-urls", Peer(Added));
+        Start(Added, "--initial-cluster", $"m0={Peer(1)},m{Added}={Peer(Added)}", "--initial-cluster-state", "existing");
+        await new Etcdctl(Client(Added), []).UntilAsync("/health", log: Logs);
+    }
+
     public Task InitializeAsync() => Task.CompletedTask;
 
     public Task DisposeAsync() => KillAllAsync();
