@@ -119,7 +119,9 @@ public static class QueenRecovery
             journal.LastIndex, lastTerm, last.Wall, revision, RevisionAdvance.Past(revision, last.Wall, now),
             [.. MemberAttributes.Describe(known).Where(m => m.Id != options.Self)], damage);
         ClusterEpoch[] epochs = [newest.Epoch, storage.RememberedEpoch, DismissalFile.Read(options.Disk)?.LaterEpoch ?? default];
-        bool beginsEpoch = epochs.Max() != default || !known.Members.Any(IsOfEarlierRelease);
+        bool hasHadEpoch = epochs.Max() != default;
+        bool isPartlyUpgraded = known.Members.Any(IsOfEarlierRelease);
+        bool beginsEpoch = hasHadEpoch || !isPartlyUpgraded;
         ImmutableArray<string> peerUrls = MemberAttributes.Decode(self.Attributes).PeerUrls;
         return (plan with { BeginsEpoch = beginsEpoch, PeerUrls = peerUrls }, self, last, epochs.Max());
     }

@@ -29,9 +29,13 @@ internal sealed class ClaimFence
         var first = (Since: since, SeenAt: now.Log);
         (_, LogTime seenAt) = _silent.AddOrUpdate(node, first, (_, known) => known.Since == since ? known : first);
         double watched = (now.Log - seenAt).TotalSeconds;
+        if (watched > seconds) return true;
+
         long byStamp = new DateTimeOffset(now.Wall.Ticks, TimeSpan.Zero).ToUnixTimeSeconds() - since.UnixSeconds;
         double byLog = (now.Log - FindLogTime(since, at)).TotalSeconds;
-        return watched > seconds || (byStamp > seconds && byLog > seconds && watched > FenceRule.KillBudgetSeconds);
+        bool haveBothClocksPassed = byStamp > seconds && byLog > seconds;
+        bool hasWaitedForKill = watched > FenceRule.KillBudgetSeconds;
+        return haveBothClocksPassed && hasWaitedForKill;
     }
 
     /// <summary>Returns the log time of the first kept write since a time stamp, or that of the state if there is none.</summary>

@@ -125,7 +125,7 @@ internal static class StandbyVolumeRule
         if (fork.HasOwnCopy)
         {
             string own = StandbyStorage.KeptFolder(LocalStorage.FolderOf(volume)!, fork.Kept.Epoch);
-            cause += ", and the later ones of its own pods";
+            cause += ", and any that the pods on that node made afterwards";
             remedy = $"{ShellCommand.Cite($"hive volume restore {own} --node {fork.Node} --as NAME")} gives all of them a claim. "
                 + $"The files of that moment are in {folder}, and expire.";
         }

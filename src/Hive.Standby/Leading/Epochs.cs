@@ -24,6 +24,8 @@ public static class Epochs
         Invariant.Check(node != record.Primary);
         SnapshotId backTo = volume.FindLastShared(node, newest) ?? new SnapshotId(record.Origin, 0, 0);
         var failover = new StandbyFailover(record.Primary, record.Epoch, backTo, unixSeconds, record.Setback);
+
+        // A primary with a plain folder has gone back to before its image, so it has no files of this epoch either.
         bool lacksFiles = volume.CurrentPrimaryReport is { IsLost: true } or { HasFolder: true };
         StandbyRecord next = Begin(record, node, volume.Locate(node, newest));
         VolumeBranch begun = next.Branches[^1] with { RepeatsFrom = volume.FindFirstRepetition(node, newest) };

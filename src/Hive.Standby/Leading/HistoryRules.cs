@@ -88,7 +88,10 @@ internal static class HistoryRules
         return setback == record.Setback ? null : record.Next() with { Setback = setback };
     }
 
-    /// <summary>A folder that arrives while the drone runs is a loaded backup.</summary>
+    /// <summary>
+    /// True if the primary has booted with the plain folder from before its image. A folder that
+    /// arrives while the drone runs is a loaded backup instead.
+    /// </summary>
     private static bool HasOldFolder(VolumeStanding volume, VolumeGroup group)
     {
         bool hadSnapshots = volume.Record.Reached is not null;

@@ -51,9 +51,9 @@ internal static class ProblemRules
 
     private static StandbyProblem ExplainDoubt(VolumeStanding volume, VolumeGroup group)
     {
-        if (RestoreRules.HasWitnesses(volume) && RestoreRules.FindOtherHolder(volume) is { } holder)
+        if (RestoreRules.IsProvenOrAccepted(volume) && RestoreRules.FindNodeWithOldPod(volume) is { } node)
         {
-            string wait = $"the cluster went back, and a pod on {holder} must stop before the copy on {volume.Record.Primary} is used";
+            string wait = $"the cluster went back, and a pod on {node} must stop before the copy on {volume.Record.Primary} is used";
             return new StandbyProblem(wait, StopsPods: true, Offer: null);
         }
         string? witness = RestoreRules.FindMissingWitness(volume);

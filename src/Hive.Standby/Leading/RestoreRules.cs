@@ -31,7 +31,7 @@ public static class RestoreRules
             return isUnrelated ? record with { Serial = newest.Serial + 1 } : Adopt(newest, volume, group);
         }
         if (!record.IsUnconfirmed) return null;
-        if (!HasWitnesses(volume) || FindOtherHolder(volume) is not null) return null;
+        if (!IsProvenOrAccepted(volume) || FindNodeWithOldPod(volume) is not null) return null;
 
         // The class ended with a plain folder on the primary. If that node has an image again, it went back to before the change.
         bool hasLostItsEnd = record.IsEnded && volume.LastPrimaryReport is { HasImage: true, HasFolder: false, IsBroken: false };
@@ -59,10 +59,11 @@ public static class RestoreRules
     }
 
     /// <summary>True if the record's nodes have shown it to be the newest, or a user has accepted it without them.</summary>
-    internal static bool HasWitnesses(VolumeStanding volume) => volume.Record.Accepted is not null || FindMissingWitness(volume) is null;
+    internal static bool IsProvenOrAccepted(VolumeStanding volume) =>
+        volume.Record.Accepted is not null || FindMissingWitness(volume) is null;
 
     /// <summary>Finds a node whose pod has started under the older record, and still runs. Returns null if there is none.</summary>
-    internal static string? FindOtherHolder(VolumeStanding volume) =>
+    internal static string? FindNodeWithOldPod(VolumeStanding volume) =>
         volume.Record.Nodes.FirstOrDefault(node => node != volume.Record.Primary && volume.ReportOf(node) is { IsHeld: true });
 
     /// <summary>Finds a node that does not answer, or has lost its record with its disk. Returns null if there is none.</summary>

@@ -31,7 +31,10 @@ public static class VolumeUsers
     {
         StandbyRecord record = volume.Record;
         if (pod.Spec.NodeName.Length == 0 || FindObstacle(pod) is not null) return false;
-        if (record.IsUnconfirmed) return RestoreRules.HasWitnesses(volume) && pod.Spec.NodeName == RestoreRules.FindOtherHolder(volume);
+        if (record.IsUnconfirmed)
+        {
+            return RestoreRules.IsProvenOrAccepted(volume) && pod.Spec.NodeName == RestoreRules.FindNodeWithOldPod(volume);
+        }
         bool holdsFormerData = !record.IsStarted && volume.CurrentPrimaryReport is { IsHeld: true, IsServing: false };
         return pod.Spec.NodeName != record.Primary || record.Change is not null || holdsFormerData;
     }

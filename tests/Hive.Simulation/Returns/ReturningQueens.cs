@@ -8,7 +8,7 @@ namespace Hive.Simulation.Returns;
 /// <summary>Real members whose machines go back in time, with their owner, their other faults and their checkers.</summary>
 internal sealed class ReturningQueens
 {
-    /// <summary>The owner changes the members and empties folders here. The other two faults assume one history.</summary>
+    /// <summary>The owner's actions replace two of these faults. The checks of damaged entries assume one history.</summary>
     private const Faults Replaced = Faults.Membership | Faults.Amnesia | Faults.Rot;
 
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(20), Quiet = TimeSpan.FromSeconds(3);

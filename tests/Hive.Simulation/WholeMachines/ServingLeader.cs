@@ -22,7 +22,7 @@ internal sealed class ServingLeader : IConsensus
     private readonly Dictionary<StateNode, Ancestry> _ancestries = [];
     private readonly List<Action<CoreAnswer>> _waiting = [];
     private StateNode _state;
-    private Office? _office;
+    private Leadership? _leadership;
     private TimeSpan _servedUntil;
 
     public ServingLeader(PodsWorld world, Cluster cluster, IReadOnlyList<ControlMember> controls)
@@ -41,12 +41,14 @@ internal sealed class ServingLeader : IConsensus
     public int Rollbacks { get; private set; }
 
     /// <summary>True if the owner has recovered a member that never had the claims, and no other member leads.</summary>
-    public bool HasLostClaims => _office is null && _cluster.Members.Any(member => Leads(member) && !KnowsClaims(member));
+    public bool HasLostClaims =>
+        _leadership is null && _cluster.Members.Any(member => Leads(member) && !KnowsClaims(member));
 
     public LogTime Now => Member?.Core!.Raft.Now.Log ?? _world.Log.Store.LastStamp.Log;
 
     /// <summary>Null while no process serves.</summary>
-    private SimMember? Member => _office is { } office && office.Member.Life == office.Life ? office.Member : null;
+    private SimMember? Member =>
+        _leadership is { } leadership && leadership.Member.Life == leadership.Life ? leadership.Member : null;
 
     public void Propose(Command command, Action<CoreAnswer> answered) => Call(answered, (member, done) => member.Propose(command, done));
 
@@ -57,17 +59,18 @@ internal sealed class ServingLeader : IConsensus
     public void Look()
     {
         SimMember? best = _cluster.Members.Where(Leads).Where(KnowsClaims).MaxBy(RankOf);
-        if (_office is { } office && !IsHeldBy(office, best)) EndOffice();
-        if (_office is not null || best is null) return;
+        if (_leadership is { } leadership && !IsHeldBy(leadership, best)) EndLeadership();
+        if (_leadership is not null || best is null) return;
 
-        List<StateNode>? news = _tree.StateOf(best).PathFrom(_state);
-        bool goesOn = news is not null && best.Core!.Raft.Epoch == _world.Log.Epoch;
-        _world.AreQueensAway = !goesOn && _world.Timeline.Now - _servedUntil < RollbackNemesis.RestoreTakes;
+        List<StateNode>? laterStates = _tree.StateOf(best).PathFrom(_state);
+        bool hasLostWrites = laterStates is null;
+        bool isSameHistory = !hasLostWrites && best.Core!.Raft.Epoch == _world.Log.Epoch;
+        _world.AreQueensAway = !isSameHistory && _world.Timeline.Now - _servedUntil < RollbackNemesis.RestoreTakes;
         if (_world.AreQueensAway) return;
 
-        if (goesOn) news!.ForEach(Follow);
-        else Load(best, hasLostWrites: news is null);
-        BeginOffice(best);
+        if (isSameHistory) laterStates!.ForEach(Follow);
+        else Load(best, hasLostWrites);
+        BeginLeadership(best);
     }
 
     /// <summary>From now on, the drones reach no leader whose history lacks the present claims.</summary>
@@ -76,13 +79,13 @@ internal sealed class ServingLeader : IConsensus
     private static bool Leads(SimMember member) =>
         member is { IsLeader: true, Address.Segment: 0 } && member.Store!.AppliedTerm == member.Core!.Raft.Term;
 
-    private static bool IsHeldBy(Office office, SimMember? member) =>
-        member == office.Member && member.Life == office.Life && member.Core!.Raft.Term == office.Term;
+    private static bool IsHeldBy(Leadership leadership, SimMember? member) =>
+        member == leadership.Member && member.Life == leadership.Life && member.Core!.Raft.Term == leadership.Term;
 
     private bool KnowsClaims(SimMember leader) => !_state.HasClaims || _tree.StateOf(leader).HasClaims;
 
     /// <summary>Drones prefer the latest epoch. Within it, they stay with the history that they know.</summary>
-    private (long Epoch, bool GoesOn, Term Term) RankOf(SimMember leader) =>
+    private (long Epoch, bool HasOurWrites, Term Term) RankOf(SimMember leader) =>
         (leader.Core!.Raft.Epoch.Value, _tree.StateOf(leader).PathFrom(_state) is not null, leader.Core.Raft.Term);
 
     private void Call(Action<CoreAnswer> answered, Action<SimMember, Action<CoreAnswer>> send)
@@ -120,18 +123,18 @@ internal sealed class ServingLeader : IConsensus
         _world.Replicas!.Evidence.NoteRestoreOfQueens(isAnnounced: false);
     }
 
-    private void BeginOffice(SimMember leader)
+    private void BeginLeadership(SimMember leader)
     {
         ControlMember control = _controls[(int)(leader.Id.Value % (ulong)_controls.Count)];
-        _office = new Office(leader, leader.Life, leader.Core!.Raft.Term);
-        _world.Note($"member {leader.Id} serves the drones in term {_office.Term}");
+        _leadership = new Leadership(leader, leader.Life, leader.Core!.Raft.Term);
+        _world.Note($"member {leader.Id} serves the drones in term {_leadership.Term}");
         _world.Log.FollowLeader(control);
-        control.Elected(_office.Term);
+        control.Elected(_leadership.Term);
     }
 
-    private void EndOffice()
+    private void EndLeadership()
     {
-        _office = null;
+        _leadership = null;
         _servedUntil = _world.Timeline.Now;
         _world.Log.Leader!.Deposed();
         _world.Log.EndTerm();
@@ -141,5 +144,5 @@ internal sealed class ServingLeader : IConsensus
     }
 
     /// <summary>One term of one process.</summary>
-    private sealed record Office(SimMember Member, int Life, Term Term);
+    private sealed record Leadership(SimMember Member, int Life, Term Term);
 }
