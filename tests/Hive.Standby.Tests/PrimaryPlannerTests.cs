@@ -251,6 +251,18 @@ public sealed class PrimaryPlannerTests
     }
 
     [Fact]
+    public void Primary_that_has_repeated_a_number_is_not_said_to_have_its_later_writes()
+    {
+        SnapshotId repeated = new(Well.Epoch, 3, At(3).UnixSeconds + 5), later = new(Well.Epoch, 4, At(3).UnixSeconds + 9);
+        ReplicaReport primary = Serving(2) with { Snapshots = [At(2), repeated, later], Mount = Well.Epoch };
+
+        StandbyRecord next = Plan(Volume(Well with { Reached = new(At(3), Well.Epoch) }, primary, Copy(2, 3)))[0];
+
+        Assert.NotNull(next.Setback);
+        Assert.False(next.Setback.BackTo?.UnixSeconds >= At(3).UnixSeconds);
+    }
+
+    [Fact]
     public void Offer_under_a_restored_record_promises_no_moment()
     {
         StandbyProblem problem = Plan(Volume(Well with { IsUnconfirmed = true }, null, Copy(5)))[0].Problem!;

@@ -121,7 +121,9 @@ public sealed record VolumeStanding(string Name, StandbyRecord Record, IReadOnly
     internal SnapshotId? FindLastSharedByPrimary()
     {
         if (LastPrimaryReport is not { IsServing: true }) return null;
-        return PrimaryTip is { } tip ? History.FindLastShared(tip) : null;
+        if (PrimaryTip is not { } tip) return null;
+        bool hasOwnSnapshot = tip.Snapshot.Epoch == Record.Epoch;
+        return hasOwnSnapshot ? FindLastShared(Record.Primary, tip.Snapshot) : History.FindLastShared(tip);
     }
 
     /// <inheritdoc cref="VolumeHistory.IsStray"/>
