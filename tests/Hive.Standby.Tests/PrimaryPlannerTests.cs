@@ -262,6 +262,16 @@ public sealed class PrimaryPlannerTests
         Assert.False(next.Setback.BackTo?.UnixSeconds >= At(3).UnixSeconds);
     }
 
+    [Theory]
+    [InlineData(60, "b")]
+    [InlineData(61, "a")]
+    public void Standby_without_a_confirmed_snapshot_takes_over_only_within_the_limit(int gapSeconds, string primary)
+    {
+        var reached = new SnapshotPlace(new SnapshotId(Well.Epoch, 6, At(5).UnixSeconds + gapSeconds), Well.Epoch);
+
+        Assert.Equal(primary, Plan(Volume(Well with { Reached = reached }, null, Copy(5)))[0].Primary);
+    }
+
     [Fact]
     public void Offer_under_a_restored_record_promises_no_moment()
     {

@@ -43,7 +43,8 @@ internal static class FailoverRules
         if (!group.Volumes.All(volume => volume.Record.HasCopy && volume.IsCopySeen)) return $"{standby} shows no current copy";
         if (!HasCurrentMoment(group, standby)) return $"{standby} has no current copy of all claims of its pods from one moment";
         if (!group.Takes(standby)) return $"{standby} does not take its pods";
-        return group.Volumes.All(volume => IsLossAllowed(volume.Record, group.Now)) ? null : "it may lose more than its class allows";
+        bool isAllowed = group.Volumes.All(volume => IsLossAllowed(volume.Record, group.Now) && !MayHaveGoneBack(volume, standby));
+        return isAllowed ? null : "it may lose more than its class allows";
     }
 
     /// <summary>Finds the node whose copy lacks the fewest writes. Returns null if no node has the whole group.</summary>
@@ -95,6 +96,18 @@ internal static class FailoverRules
     }
 
     private static bool HasAll(VolumeGroup group, string node) => group.Volumes.All(volume => volume.NewestOn(node) is not null);
+
+    /// <summary>
+    /// True if the standby's copy is older than the primary's last known snapshot by more than the class
+    /// allows, and the record cannot rule out a restored disk. Otherwise that gap is only an idle time.
+    /// </summary>
+    private static bool MayHaveGoneBack(VolumeStanding volume, string standby)
+    {
+        StandbyRecord record = volume.Record;
+        bool isCopyProven = record is { Protected: not null, Setback: null };
+        if (isCopyProven || record.Reached is not { } reached) return false;
+        return reached.Snapshot.UnixSeconds - volume.NewestOn(standby)!.UnixSeconds > record.MaxLossSeconds;
+    }
 
     private static bool IsLossAllowed(StandbyRecord record, long now) =>
         record.MaxLossSeconds > 0 && (record.LateSince is not { } since || now - since <= record.MaxLossSeconds);
