@@ -122,7 +122,9 @@ public sealed class DoctorTests(SmallCluster small) : IClassFixture<SmallCluster
         int before = cluster.Printed("queen-1", "log").Length;
         cluster.Start("queen-1", [Tool.Hive, "queen", "--cluster", Path.Combine(cluster.Folder, "cluster.json"), "--name", "queen-1",
             "--log-format", "json"]);
-        await cluster.UntilServingAsync("queen-1");
+        // A queen answers a moment before it logs that it serves.
+        await Poll.UntilAsync(
+            () => cluster.Printed("queen-1", "log")[before..].Contains("\"Member\"", StringComparison.Ordinal), "the queen logs its name");
         await cluster.StopAsync("queen-1");
 
         JsonNode[] lines = [.. cluster.Printed("queen-1", "log")[before..].Split('\n', StringSplitOptions.RemoveEmptyEntries)
