@@ -169,7 +169,7 @@ internal sealed class ReplicaChecker
             bool isConfirmed = old.IsUnconfirmed && !next.IsUnconfirmed;
             if (isConfirmed && next.LastFailover is { } named) NoteAdoptedFailover(LedgerOf(folder), named);
             if (!next.IsUnconfirmed && next.LastFork is { } fork && fork != old.LastFork) NoteFork(LedgerOf(folder), next, fork);
-            if (next.Problem is { Offer: not null } offer && offer != old.Problem) CheckOffer(folder, offer);
+            if (next.Problem is { Offer: not null } offer && offer != old.Problem) CheckOffer(folder, offer, next);
         }
     }
 
@@ -214,12 +214,16 @@ internal sealed class ReplicaChecker
         Violation.Unless(fork.HasOwnCopy || later.IsZero, "fork-names-the-best-copy", () => $"{drone} has later writes than {fork.Kept}");
     }
 
-    private void CheckOffer(string folder, StandbyProblem offer)
+    private void CheckOffer(string folder, StandbyProblem offer, StandbyRecord record)
     {
         // The leader's report of a node may be some seconds old.
         SimDrone? drone = _world.Names.HolderOf(offer.Offer!);
         if (drone is null || Evidence.HasJustLostData(drone) || StatedMoments.Of(offer) is not { } moment) return;
-        if (drone.Disk.Claims.Images.ByFolder.GetValueOrDefault(folder)?.NewestWrites is not { } writes) return;
+        if (drone.Disk.Claims.Images.ByFolder.GetValueOrDefault(folder) is not { NewestWrites: { } writes } image) return;
+
+        // Partners go on from their last common moment, which the offer names. A later snapshot may be of an undone branch.
+        SnapshotId? common = image.Snapshots.Keys.Where(snapshot => StatedMoments.Of(snapshot) == moment).MaxBy(snapshot => snapshot.Order);
+        if (record.Partners.Count > 0 && common is not null) writes = image.Snapshots[common].Writes;
         LedgerOf(folder).CheckStatement($"the offer \"{offer.Text}\"", moment, writes | Evidence.WritesThatQueensForgot);
     }
 
