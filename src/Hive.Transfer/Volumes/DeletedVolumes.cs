@@ -53,7 +53,7 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
         // An unused volume has no folder yet, and another node may have the files of one with a standby.
         if (LocalStorage.IsNew(volume) || StandbyStorage.RecordOf(volume) is not null) return;
         var folder = NodeFolder.Of(client, volume);
-        if (!await IsKnownToLackAsync(folder)) return;
+        if (!await IsKnownToLackAsync(folder, reporter)) return;
 
         string lack = $"{folder.Node} has no folder {folder.Name}";
         if (!StandbyStorage.IsKeptFolder(folder.Name))
@@ -61,11 +61,11 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
             throw new VolumeFailure($"{lack}. If its disk is mounted, only a backup has these files. Nothing was changed");
         }
         reporter.Say($"{lack} yet. Waiting, because it may still be copying these files");
-        await _objects.UntilAsync(async () => !await IsKnownToLackAsync(folder), VolumeObjects.Patience,
+        await _objects.UntilAsync(async () => !await IsKnownToLackAsync(folder, reporter), VolumeObjects.Patience,
             $"{lack}. Repeat this command if `hive why` still offers these files. Nothing was changed");
     }
 
-    private async Task<bool> IsKnownToLackAsync(NodeFolder folder)
+    private async Task<bool> IsKnownToLackAsync(NodeFolder folder, IReporter reporter)
     {
         try
         {
@@ -73,9 +73,9 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
             if (node is null || VolumeObjects.IsSilent(node)) return false;
             return !(await folder.DescribeAsync(cancellation)).Exists;
         }
-        catch (VolumeFailure)
+        catch (VolumeFailure failure)
         {
-            // The caller may not ask that node, or the node does not answer. Pods of the claim then wait for its files.
+            reporter.Warn($"cannot check that {folder.Node} has the files: {failure.Message}. See `hive volume list`");
             return false;
         }
     }

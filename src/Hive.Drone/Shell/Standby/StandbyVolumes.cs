@@ -73,7 +73,9 @@ internal sealed class StandbyVolumes
         foreach ((string name, ReplicaWorker worker) in _workers)
         {
             ReplicaReport? report = worker.Order is null ? ReportWithoutRecord(worker.Replica.Store) : worker.Replica.Report;
-            if (report is not null && (showsIdleCopies || !report.IsIdle || ordered.Contains(name))) reports[name] = report;
+            if (report is null) continue;
+            bool isAskedFor = showsIdleCopies || ordered.Contains(name);
+            if (isAskedFor || !report.IsIdle) reports[name] = report;
         }
         string? lack = await _site.Host.FindLackAsync(cancellation);
         return new ReplicaAnswer(reports, _site.Host.FreeBytes, lack) { Process = _process };
