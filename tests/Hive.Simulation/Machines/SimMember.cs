@@ -198,8 +198,15 @@ internal sealed class SimMember : IFaultPoints
     /// <summary>Does what a queen does when its state must not be used again.</summary>
     public void Condemn(StateDivergedException difference) => Guarded(() => EndCondemned(difference.PartedAt));
 
-    /// <summary>Pauses the process while the time continues.</summary>
-    public void Pause(TimeSpan length) => _pausedUntil = _world.Timeline.Now + length;
+    /// <summary>
+    /// Pauses the process while the time continues. A second pause does not shorten the first, because
+    /// the member's timers already wait for its end.
+    /// </summary>
+    public void Pause(TimeSpan length)
+    {
+        TimeSpan end = _world.Timeline.Now + length;
+        if (end > _pausedUntil) _pausedUntil = end;
+    }
 
     public void Put(QueenInput input)
     {
