@@ -54,6 +54,19 @@ public sealed class PrimaryPlannerTests
         Assert.Contains("different moments", next.Problem.Text, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Offer_prefers_the_later_of_two_snapshots_of_one_second()
+    {
+        SnapshotId later = At(3) with { UnixSeconds = At(2).UnixSeconds };
+        StandbyRecord record = Well with { MaxLossSeconds = 0, Reached = new(later, Well.Epoch), Setback = new(At(2)) };
+        ReplicaReport standby = Copy(2) with { Snapshots = [At(2), later] };
+        ReplicaReport primary = Serving(2) with { Mount = StandbyLimits.LeastMountId };
+
+        StandbyProblem problem = Settle(record, primary, standby).Problem!;
+
+        Assert.Equal("b", problem.Offer);
+    }
+
     [Theory]
     [InlineData(60, "b")]
     [InlineData(61, "a")]
@@ -370,6 +383,13 @@ public sealed class PrimaryPlannerTests
         if (standby is not null) reports["b"] = standby;
         string name = record.Partners is ["data"] ? "log" : "data";
         return new VolumeStanding(name, record, reports, new LagWatch()) { WantedPartners = record.Partners };
+    }
+
+    /// <summary>Plans until the record stays, with drones that report the same under each record.</summary>
+    private static StandbyRecord Settle(StandbyRecord record, ReplicaReport primary, ReplicaReport standby)
+    {
+        StandbyRecord next = Plan(Volume(record, primary with { Record = record }, standby with { Record = record }))[0];
+        return next == record ? record : Settle(next, primary, standby);
     }
 
     private static StandbyRecord[] Plan(params VolumeStanding[] volumes)

@@ -52,7 +52,14 @@ internal static class FailoverRules
     {
         IEnumerable<string> others = volume.Record.Nodes.Where(node => node != volume.Record.Primary && HasAll(group, node));
         IEnumerable<string> nodes = CanPrimaryGoOn(group) ? others.Prepend(volume.Record.Primary) : others;
-        return nodes.MaxBy(node => (FindMoment(group, node) ?? -1, node == volume.Record.Primary, volume.NewestOn(node)?.Order));
+        return nodes.MaxBy(node =>
+        {
+            // Several snapshots can be of one second. A primary may also have writes after its last snapshot.
+            long moment = FindMoment(group, node) ?? -1;
+            long number = FindLastShared(group, node)?.Min(snapshot => snapshot.Number) ?? -1;
+            bool isPrimary = node == volume.Record.Primary;
+            return (moment, number, isPrimary, volume.NewestOn(node)?.Order);
+        });
     }
 
     /// <summary>Says what a user accepts with the copy on a node. Returns null if the node lacks a volume of the group.</summary>
@@ -71,14 +78,18 @@ internal static class FailoverRules
         group.MomentOn(node) is null ? ". The claims of its pods are of different moments, which can damage a database" : "";
 
     /// <summary>Finds the Unix time up to which a node has all writes of the group. Returns null if none is known.</summary>
-    public static long? FindMoment(VolumeGroup group, string node)
+    public static long? FindMoment(VolumeGroup group, string node) =>
+        FindLastShared(group, node)?.Min(snapshot => snapshot.Taken.UnixSeconds);
+
+    /// <summary>Finds the snapshot of each volume up to which a node has all writes. Returns null unless all are known.</summary>
+    private static SnapshotId[]? FindLastShared(VolumeGroup group, string node)
     {
         bool isSetback = node == group.PrimaryNode.Name && group.HasSetback;
         if (!isSetback && !HasAll(group, node)) return null;
         SnapshotId?[] shared = isSetback
             ? [.. group.Volumes.Select(volume => volume.FindLastSharedByPrimary())]
             : [.. group.Volumes.Zip(BasesOn(group, node), (volume, start) => volume.FindLastShared(node, start))];
-        return shared.Contains(null) ? null : shared.Min(snapshot => snapshot!.Taken.UnixSeconds);
+        return shared.Contains(null) ? null : [.. shared.OfType<SnapshotId>()];
     }
 
     /// <summary>True if the primary went back, and has files that a user could accept.</summary>
