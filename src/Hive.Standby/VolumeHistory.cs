@@ -47,7 +47,7 @@ public sealed class VolumeHistory
         return isOfBareEpoch ? new SnapshotPlace(snapshot, snapshot.Epoch) : labelled;
     }
 
-    /// <summary>True if a snapshot has writes that the present data lacks.</summary>
+    /// <summary>True if a snapshot may have writes that the present data lacks.</summary>
     public bool IsForked(SnapshotPlace place) => CompareWithPresent(place).Relation == HistoryRelation.Forked;
 
     /// <summary>True if one snapshot lacks writes of another.</summary>
@@ -57,6 +57,13 @@ public sealed class VolumeHistory
 
         // Two snapshots have one position only if a machine has resumed with its memory.
         return HistoryOf(holder).Compare(HistoryOf(wanted)).Relation is HistoryRelation.Forked or HistoryRelation.Same;
+    }
+
+    /// <summary>True if the branches prove that one snapshot has all writes of another. Only then may the other be deleted.</summary>
+    public bool Contains(SnapshotPlace holder, SnapshotPlace wanted)
+    {
+        if (holder.Snapshot == wanted.Snapshot) return true;
+        return HistoryOf(holder).Compare(HistoryOf(wanted)).Relation == HistoryRelation.Behind;
     }
 
     /// <summary>Finds the moment up to which a snapshot has all writes of the present data. Returns null if none is known.</summary>
@@ -84,11 +91,17 @@ public sealed class VolumeHistory
         return !isOwn && !MayBePromoted(node, snapshot) && !IsUndone(place);
     }
 
-    /// <summary>True if the present data descends from a later snapshot with the same number. The branches cannot show that.</summary>
-    internal bool IsDisplaced(SnapshotId snapshot) => _trunk.Any(branch => branch.RepeatsFrom is { } first
-        && snapshot.Epoch == first.Epoch
-        && snapshot.Number >= first.Number
-        && snapshot.UnixSeconds < first.UnixSeconds);
+    /// <summary>True if the present data descends from another snapshot with the same number. The branches cannot show that.</summary>
+    internal bool IsDisplaced(SnapshotId snapshot)
+    {
+        bool PrecedesRepetition(VolumeBranch branch) => branch.RepeatsFrom is { } first
+            && snapshot.Epoch == first.Epoch
+            && snapshot.Number >= first.Number
+            && snapshot.UnixSeconds < first.UnixSeconds;
+        bool IsRivalOfBase(VolumeBranch branch) => branch.Base?.Snapshot.IsRivalOf(snapshot) == true;
+
+        return _trunk.Any(PrecedesRepetition) || _trunk.Any(IsRivalOfBase);
+    }
 
     /// <summary>
     /// True if a snapshot of the primary is an ancestor of the present data, or was one until a user's
@@ -133,8 +146,16 @@ public sealed class VolumeHistory
 
     private BranchHistory HistoryOf(SnapshotPlace place) => HistoryOf(AncestorsOf(place.Branch), place.Branch, place.Snapshot.Number);
 
-    private HistoryComparison CompareWithPresent(SnapshotPlace place) =>
-        HistoryOf(_trunk, Present.Id, long.MaxValue).Compare(HistoryOf(place));
+    /// <summary>
+    /// The result is unknown only for a snapshot from before the listed branches. A later one counts as
+    /// forked, because a record that went back has forgotten branches that the present data may lack.
+    /// </summary>
+    private HistoryComparison CompareWithPresent(SnapshotPlace place)
+    {
+        HistoryComparison comparison = HistoryOf(_trunk, Present.Id, long.MaxValue).Compare(HistoryOf(place));
+        bool isUnproven = comparison.Relation == HistoryRelation.Unknown && !IsOlderThanBranches(place.Snapshot);
+        return isUnproven ? new HistoryComparison(HistoryRelation.Forked, Shared: null) : comparison;
+    }
 
     /// <summary>The listed branches that lead to a branch, with that branch. The oldest comes first.</summary>
     private VolumeBranch[] AncestorsOf(long id)
@@ -152,7 +173,7 @@ public sealed class VolumeHistory
         return [.. found];
     }
 
-    private bool IsUndone(SnapshotPlace place) => _branches.Any(branch => branch.Undone is { } undone && !Lacks(undone, place));
+    private bool IsUndone(SnapshotPlace place) => _branches.Any(branch => branch.Undone is { } undone && Contains(undone, place));
 
     /// <summary>Without partners, a new primary begins with its last snapshot, which may be later than the base in the record.</summary>
     private bool MayBePromoted(string node, SnapshotId snapshot)

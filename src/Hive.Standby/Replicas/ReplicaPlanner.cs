@@ -106,7 +106,8 @@ public sealed class ReplicaPlanner(string node, StandbyRecord record)
         SnapshotPlace PlaceOf(SnapshotId snapshot) => _history.Locate(snapshot, state.LabelOf(snapshot));
 
         // The ancestors go first. Otherwise the next one would look like another fork.
-        SnapshotId? ancestor = strays.FirstOrDefault(stray => stray != fork.Kept && !_history.Lacks(PlaceOf(fork.Kept), PlaceOf(stray)));
+        bool IsAncestor(SnapshotId stray) => stray != fork.Kept && _history.Contains(PlaceOf(fork.Kept), PlaceOf(stray));
+        SnapshotId? ancestor = strays.FirstOrDefault(IsAncestor);
         return ancestor is null ? new ReplicaStep.KeepFork(fork.Kept) : new ReplicaStep.DropSnapshot(ancestor);
     }
 

@@ -1,0 +1,49 @@
+namespace Hive.Standby.Tests;
+
+/// <summary>A node deletes a snapshot only if the record proves that other data has its writes.</summary>
+public sealed class StrayTests
+{
+    private const long Listed = StandbyLimits.LeastMountId;
+    private const long Forgotten = StandbyLimits.LeastMountId + 1;
+    private const long AlsoForgotten = StandbyLimits.LeastMountId + 2;
+    private static readonly StandbyRecord Fresh = StandbyRecord.New("a", 60, default(Time).AddSeconds(1));
+
+    [Fact]
+    public void Snapshot_stays_if_the_present_data_descends_from_a_forgotten_branch()
+    {
+        var history = new VolumeHistory(PromotedFrom(new SnapshotPlace(At(5), Forgotten)));
+
+        Assert.True(history.IsStray("b", At(4) with { UnixSeconds = 104 }, Listed));
+        Assert.False(history.IsStray("b", At(4), Forgotten));
+    }
+
+    [Fact]
+    public void Earlier_snapshot_with_the_number_of_the_base_stays()
+    {
+        var history = new VolumeHistory(PromotedFrom(new SnapshotPlace(At(5) with { UnixSeconds = 105 }, Listed)));
+
+        Assert.True(history.IsStray("b", At(5), Listed));
+    }
+
+    [Fact]
+    public void Stray_of_an_unrelated_branch_is_not_deleted_with_a_kept_fork()
+    {
+        StandbyRecord promoted = PromotedFrom(new SnapshotPlace(At(1), Listed));
+        StandbyRecord record = promoted with { Standby = "b", LastFork = new StandbyFork("b", At(9), UnixSeconds: 100) };
+        var labels = new Dictionary<string, long> { [$"{At(4)}"] = Forgotten, [$"{At(9)}"] = AlsoForgotten };
+        var state = new ReplicaFacts { HasImage = true, Snapshots = [At(4), At(9)], Labels = labels };
+
+        ReplicaStep? step = new ReplicaPlanner("b", record).NextCleanup(state);
+
+        Assert.Equal(new ReplicaStep.KeepFork(At(9)), step);
+    }
+
+    /// <summary>The node c has taken over from a, with this snapshot.</summary>
+    private static StandbyRecord PromotedFrom(SnapshotPlace start)
+    {
+        VolumeBranch[] branches = [new(Fresh.Epoch, Fresh.Epoch, "a"), new(Listed, Fresh.Epoch, "a"), new(20, 20, "c", start)];
+        return Fresh with { Epoch = 20, Primary = "c", Base = start.Snapshot, Branches = branches };
+    }
+
+    private static SnapshotId At(int seconds) => new(Fresh.Epoch, seconds, seconds);
+}
