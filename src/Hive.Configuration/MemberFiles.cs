@@ -1,3 +1,4 @@
+using System.Security.Cryptography.X509Certificates;
 using Hive.Client.Connections;
 using Hive.Platform;
 using Hive.Platform.Certificates;
@@ -57,9 +58,18 @@ internal sealed class MemberFiles
     /// Takes the id of the running cluster for the next write of the file. Returns true if the file had
     /// another one, because a restore on another machine has changed it.
     /// </summary>
-    public bool Adopt(ClusterId running)
+    /// <param name="profile">The profile by which the running cluster was reached.</param>
+    /// <exception cref="UsageException">The file belongs to another cluster.</exception>
+    public bool Adopt(ClusterId running, ClientProfile profile)
     {
         if (running == _cluster.Id) return false;
+
+        // A restore keeps the authority. With a foreign id, the file's own queens would refuse their data at their next start.
+        if (!SharesAuthorityWith(profile))
+        {
+            throw new UsageException($"{File} belongs to another cluster than the client profile, so no member was added. "
+                + "Choose the file of this cluster with --cluster FILE");
+        }
         _cluster = _cluster with { RestoredAs = AdoptedIdentity.Of(running) };
         return true;
     }
@@ -84,6 +94,15 @@ internal sealed class MemberFiles
 
     /// <summary>Replaces the content of the file.</summary>
     public static void Replace(string file, ClusterFile cluster) => new MemberFiles(file, cluster).Write(cluster.Queens);
+
+    private bool SharesAuthorityWith(ClientProfile profile)
+    {
+        var trusted = new X509Certificate2Collection();
+        trusted.ImportFromPem(profile.ReadAuthority());
+        using X509Certificate2 own = ClusterCertificates.FolderOf(_cluster).LoadAuthority();
+        byte[] ownKey = own.GetPublicKey();
+        return trusted.Any(authority => authority.GetPublicKey().AsSpan().SequenceEqual(ownKey));
+    }
 
     private void Write(IEnumerable<QueenEntry> queens)
     {

@@ -82,7 +82,7 @@ internal sealed class MemberSession(CommandContext context, EtcdClient client, s
             throw new MemberCommandException(
                 $"{MemberTable.Title(known)} at {string.Join(',', known.PeerUrls)} is already a member: choose another name and address, or remove it first");
         }
-        bool hasMissedRestore = files.Adopt(await ReadClusterIdAsync(cancellation));
+        bool hasMissedRestore = files.Adopt(await ReadClusterIdAsync(cancellation), context.Settings);
         ulong id = known?.Id ?? await AddAsync(peerUrl, learner, cancellation);
         QueenEntry entry = files.Queens.FirstOrDefault(q => q.Id.Value == id) ?? wanted with { GivenId = MemberTable.Id(id) };
         files.Add(entry);
