@@ -36,7 +36,7 @@ internal static partial class LogMessages
         Message = "No queen has renewed the session of node {Node} in time. Pods that are not fenced keep running, but it gets no new ones until a queen answers")]
     public static partial void SessionOver(this ILogger log, string node);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Cannot get updates from the queens. Pods keep running: {Problem}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Cannot get updates from the queens. This alone stops no pod: {Problem}")]
     public static partial void CannotFollow(this ILogger log, string problem);
 
     [LoggerMessage(Level = LogLevel.Warning,
