@@ -106,6 +106,11 @@ internal sealed class ReturningQueens
         RunFor(Settling);
         _writers.IsPaused = true;
         RunFor(Quiet);
+
+        // The drones go on writing. A member that is still behind after this time fails the check.
+        var verdicts = new VerdictChecker(Cluster, _comparisons);
+        var step = TimeSpan.FromMilliseconds(1);
+        for (TimeSpan passed = TimeSpan.Zero; passed < Quiet && verdicts.IsEntryUnderway; passed += step) _runFor(step);
     }
 
     private void RunFor(TimeSpan length)

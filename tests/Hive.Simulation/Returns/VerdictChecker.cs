@@ -11,6 +11,10 @@ internal sealed class VerdictChecker(Cluster cluster, SimComparisons comparisons
     /// <summary>True if no leader has a verdict that lets the owner go on without <c>hive recover</c>.</summary>
     public bool AsksForRecovery => !Leaders.Any(leader => VerdictOn(leader).Level is QuorumVerdict.Healthy or QuorumVerdict.Degraded);
 
+    /// <summary>True if a leader has applied an entry that one of its followers has not applied yet.</summary>
+    public bool IsEntryUnderway => Leaders.Any(leader => RunningMembersOf(leader).Any(member =>
+        member.Core!.Raft.Leader == leader.Id && member.Store!.AppliedIndex != leader.Store!.AppliedIndex));
+
     private IEnumerable<SimMember> Leaders => cluster.Members.Where(member => member.IsLeader);
 
     public static bool IsRival(RefusedPeer peer) => peer.Standing is PeerStanding.Forked or PeerStanding.Rival;
