@@ -4,6 +4,7 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Jepsen.Clients;
+using Hive.TestKit;
 
 namespace Hive.Jepsen.Members;
 

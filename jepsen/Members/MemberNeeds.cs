@@ -1,3 +1,5 @@
+using Hive.TestKit;
+
 namespace Hive.Jepsen.Members;
 
 /// <summary>Requirements of faults that must be fulfilled when members are started.</summary>

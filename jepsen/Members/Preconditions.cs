@@ -1,3 +1,5 @@
+using Hive.TestKit;
+
 namespace Hive.Jepsen.Members;
 
 /// <summary>What a run must know about the machine.</summary>

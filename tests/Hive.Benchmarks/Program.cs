@@ -18,7 +18,7 @@ using Hive.Benchmarks.Store;
 using Hive.Benchmarks.Why;
 
 // Figures are measured with the defaults of Hive.
-Hive.EndToEnd.World.TestCluster.DefaultNodeTimeout = null;
+Hive.TestKit.TestCluster.DefaultNodeTimeout = null;
 using var stop = new CancellationTokenSource();
 using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
 using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using Hive.Client.Connections;
-using Hive.EndToEnd.World;
 using Hive.Platform;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Client.Tests;

@@ -2,6 +2,7 @@ using Hive.Drone.Tests.Pods;
 using Hive.Drone.Tests.Support;
 using Hive.Drone.Usage;
 using Hive.Objects;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Drone.Tests;

@@ -1,4 +1,5 @@
 using Hive.Drone.Tests.Support;
+using Hive.TestKit;
 using Xunit;
 using static Hive.Drone.Tests.Support.Shown;
 

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.EndToEnd;

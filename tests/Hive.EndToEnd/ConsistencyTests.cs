@@ -1,6 +1,7 @@
 using System.Text;
 using Hive.Client.Etcd;
 using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 using Xunit.Abstractions;
 

@@ -1,5 +1,6 @@
 using Hive.EndToEnd.Outages;
 using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.EndToEnd;

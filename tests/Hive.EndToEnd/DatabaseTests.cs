@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.EndToEnd;

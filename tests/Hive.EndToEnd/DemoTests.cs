@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 using Xunit.Abstractions;
 

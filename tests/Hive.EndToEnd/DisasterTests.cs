@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Etcd;
 using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.EndToEnd;

@@ -1,6 +1,6 @@
 using System.Text;
 using Hive.Client.Etcd;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.EndToEnd;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.EndToEnd;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
 using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.EndToEnd;

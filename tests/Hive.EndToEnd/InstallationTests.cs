@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.EndToEnd.Manual;
 using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.EndToEnd;

@@ -1,9 +1,9 @@
 using System.Buffers.Text;
 using System.Text;
 using System.Text.Json.Nodes;
-using Hive.EndToEnd.World;
 using Hive.Platform;
 using Hive.Platform.Certificates;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.EndToEnd;

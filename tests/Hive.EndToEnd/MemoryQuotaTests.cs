@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Client.Etcd;
 using Hive.Client.Kubernetes;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.EndToEnd;

@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
-using Hive.Drone.Tests.Images;
-using Hive.EndToEnd.World;
 using Hive.Objects;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.EndToEnd;

@@ -1,6 +1,6 @@
-using Hive.EndToEnd.World;
 using Hive.Journal;
 using Hive.Platform;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.EndToEnd;

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Hive.EndToEnd.World;
 using Hive.Network.Dns;
 using Hive.Objects;
+using Hive.TestKit;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 

@@ -1,12 +1,12 @@
 using System.Net;
 using System.Net.Sockets;
-using Hive.EndToEnd.World;
 using Hive.Network.Ingresses;
 using Hive.Network.Nftables;
 using Hive.Network.Pods;
 using Hive.Network.Services;
 using Hive.Network.Tests.Ingresses;
 using Hive.Platform;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Network.Tests;

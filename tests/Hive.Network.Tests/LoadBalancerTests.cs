@@ -1,11 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Hive.EndToEnd.World;
 using Hive.Network.LoadBalancers;
 using Hive.Network.Nftables;
 using Hive.Network.Services;
 using Hive.Objects;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Network.Tests;

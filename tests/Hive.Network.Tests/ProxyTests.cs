@@ -2,10 +2,10 @@ using System.Collections.Immutable;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Hive.EndToEnd.World;
 using Hive.Network.Nftables;
 using Hive.Network.Services;
 using Hive.Network.Userspace;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Network.Tests;

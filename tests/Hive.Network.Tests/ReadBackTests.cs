@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
-using Hive.EndToEnd.World;
 using Hive.Network.Kernel;
 using Hive.Network.Nftables;
 using Hive.Network.Pods;
+using Hive.TestKit;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 

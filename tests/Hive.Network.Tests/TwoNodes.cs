@@ -1,10 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
 using Hive.Drone.Pods;
-using Hive.EndToEnd.World;
 using Hive.Network.Nftables;
 using Hive.Network.Policies;
 using Hive.Objects;
+using Hive.TestKit;
 
 namespace Hive.Network.Tests;
 

@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using FsCheck.Fluent;
-using Hive.EndToEnd.World;
 using Hive.Objects.Yaml;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Peers;

@@ -1,6 +1,6 @@
 using Hive.Api.Tests;
 using Hive.Client.Connections;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Peers;

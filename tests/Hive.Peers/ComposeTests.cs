@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using FsCheck;
 using FsCheck.Fluent;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Hive.Tests.Composing;
 using Xunit;
 using Xunit.Abstractions;

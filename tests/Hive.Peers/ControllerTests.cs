@@ -1,5 +1,5 @@
-using Hive.EndToEnd.World;
 using Hive.Scenarios;
+using Hive.TestKit;
 using Xunit;
 using Xunit.Abstractions;
 

@@ -1,5 +1,5 @@
-using Hive.EndToEnd.World;
 using Hive.Objects.Yaml;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Peers;

@@ -3,8 +3,8 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Drone.Tests.Features;
-using Hive.EndToEnd.World;
 using Hive.Objects;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Peers;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Hive.Client.Kubernetes;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 
 namespace Hive.Peers;
 

@@ -1,8 +1,8 @@
 using System.Net.NetworkInformation;
 using FsCheck;
 using FsCheck.Fluent;
-using Hive.EndToEnd.World;
 using Hive.Network.Tests.Ingresses;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Peers;

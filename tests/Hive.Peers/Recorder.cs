@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Hive.EndToEnd.World;
 using Hive.Scenarios;
+using Hive.TestKit;
 
 namespace Hive.Peers;
 

@@ -2,13 +2,13 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Net;
 using System.Text;
-using Hive.EndToEnd.World;
 using Hive.Journal;
 using Hive.Platform;
 using Hive.Platform.Certificates;
 using Hive.Queen.Archive;
 using Hive.Raft;
 using Hive.Store;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Queen.Tests;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using Hive.EndToEnd.World;
 using Hive.Queen.Moves;
 using Hive.Raft;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Queen.Tests;

@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
-using Hive.EndToEnd.World;
 using Hive.Queen.Peers;
 using Hive.Raft;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Queen.Tests;

@@ -6,11 +6,12 @@ namespace Hive.Runner;
 /// <summary>Keeps the known causes of races out of the tests. Each rule names what to use, and its exceptions.</summary>
 public sealed class RaceRuleTests
 {
-    private static readonly string[] Unchecked = ["Harness/", "Hive.Runner/", "Hive.Benchmarks/"];
+    private static readonly string[] Unchecked = ["Hive.TestKit.Core/Harness/", "Hive.Runner/", "Hive.Benchmarks/"];
 
     [Fact]
     public void No_test_accepts_connections_by_itself() => MustNotUse(
         @"HttpListener|\.Accept(Socket|TcpClient)(Async)?\(|\.AcceptAsync\(", "Use MockServer, which owns its loop.",
+        "Hive.TestKit.Core/Network/MockServer.cs",
         // Each takes one connection, and awaits it before the listener is closed.
         "Hive.EndToEnd/Outages/OldTcpFlowTests.cs", "Hive.EndToEnd/Outages/VpnTests.cs", "Hive.Tests/AsEtcd/ForeignTlsTests.cs");
 
@@ -29,10 +30,10 @@ public sealed class RaceRuleTests
         "Hive.Simulation/Failovers/SimReplicaHost.cs",
         // The pace of a load.
         "Hive.Api.Tests/BranchLimitTests.cs", "Hive.EndToEnd/MemoryQuotaTests.cs",
-        "Hive.EndToEnd/World/SteadyWriter.cs", "Hive.Releases/Upgrades/ConditionalWriters.cs", "Hive.Releases/Upgrades/ServiceScene.cs",
+        "Hive.TestKit/Clients/SteadyWriter.cs", "Hive.Releases/Upgrades/ConditionalWriters.cs", "Hive.Releases/Upgrades/ServiceScene.cs",
         "Hive.EndToEnd/Alerting/Churn.cs",
         // A longer pause between the costly questions of a wait.
-        "Hive.EndToEnd/Outages/Suite/Wait.cs", "Hive.EndToEnd/Troubles/TroubleTests.cs", "Hive.EndToEnd/World/ClusterApi.cs",
+        "Hive.EndToEnd/Outages/Suite/Wait.cs", "Hive.EndToEnd/Troubles/TroubleTests.cs", "Hive.TestKit/Clients/ClusterApi.cs",
         "Hive.Releases/Upgrades/Steps.cs", "Hive.Peers/Recorder.cs");
 
     [Fact]
@@ -62,7 +63,9 @@ public sealed class RaceRuleTests
     public void No_test_starts_a_program_that_a_wait_could_repeat() => MustNotUse(
         InFileWithout(@"Needs\.Program\(", @"\bProcess\.Start\("), "Use Tool, or call Needs.Program first.",
         // They run a program that they have just written, or start a server once.
-        "Hive.Tests/ProgramFileTests.cs", "Hive.Peers/KubernetesPeer.cs", "Hive.Peers/Servers.cs");
+        "Hive.Tests/ProgramFileTests.cs", "Hive.Peers/KubernetesPeer.cs", "Hive.Peers/Servers.cs",
+        // It compiles its wrapper once.
+        "Hive.TestKit.Core/Programs/SlowSyncs.cs");
 
     [Fact]
     public void No_test_takes_a_number_of_writes_for_a_compaction() => MustNotUse(

@@ -1,5 +1,5 @@
 using Hive.Control;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Scenarios;

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Hive.Configuration;
 using Hive.Context;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 using Xunit.Abstractions;
 

@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Commands.Applying;
 using Hive.Configuration;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Tests;

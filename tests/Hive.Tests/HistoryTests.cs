@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Tests;

@@ -1,7 +1,7 @@
 using Hive.Configuration;
 using Hive.Context;
-using Hive.EndToEnd.World;
 using Hive.Installation;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Tests;

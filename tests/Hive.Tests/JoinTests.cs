@@ -3,9 +3,9 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
-using Hive.EndToEnd.World;
 using Hive.Local.Joining;
 using Hive.Platform.Certificates;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Tests;

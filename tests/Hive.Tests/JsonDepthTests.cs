@@ -3,9 +3,9 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
-using Hive.EndToEnd.World;
 using Hive.Objects;
 using Hive.Primitives;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Tests;

@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Hive.Configuration;
 using Hive.Context;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Tests;

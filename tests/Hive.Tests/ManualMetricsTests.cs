@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Hive.Client.Connections;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Tests;

@@ -1,9 +1,9 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Hive.Context;
-using Hive.EndToEnd.World;
 using Hive.Objects;
 using Hive.Objects.Yaml;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Tests;

@@ -1,4 +1,4 @@
-using Hive.Benchmarks.Page;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Tests;

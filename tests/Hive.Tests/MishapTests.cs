@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
-using Hive.EndToEnd.World;
 using Hive.Platform.Certificates;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Tests;

@@ -1,5 +1,5 @@
-using Hive.EndToEnd.World;
 using Hive.Platform;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Tests;

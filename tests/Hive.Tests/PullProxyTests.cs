@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 using Hive.Client.Kubernetes;
-using Hive.EndToEnd.World;
 using Hive.Objects;
+using Hive.TestKit;
 using Hive.Transfer.Volumes;
 using Xunit;
 

@@ -4,9 +4,9 @@ using System.Text;
 using Hive.Backups.Archives;
 using Hive.Client.Etcd;
 using Hive.Client.Kubernetes;
-using Hive.EndToEnd.World;
 using Hive.Objects;
 using Hive.Terminal;
+using Hive.TestKit;
 using Hive.Transfer.Volumes;
 using Xunit;
 

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Hive.Commands.Health;
 using Hive.Doctor;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Tests;

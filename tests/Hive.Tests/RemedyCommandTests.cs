@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
 using Hive.Commands;
 using Hive.Commands.Nodes;
-using Hive.EndToEnd.World;
 using Hive.Objects;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Tests;

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Tests;

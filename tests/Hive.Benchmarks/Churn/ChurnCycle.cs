@@ -1,5 +1,5 @@
 using Hive.Client.Kubernetes;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 
 namespace Hive.Benchmarks.Churn;
 

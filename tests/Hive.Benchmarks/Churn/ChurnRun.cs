@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Hive.Client.Etcd;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 
 namespace Hive.Benchmarks.Churn;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Hive.Benchmarks.Nodes;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 
 namespace Hive.Benchmarks.Churn;
 

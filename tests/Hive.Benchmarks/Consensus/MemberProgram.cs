@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text;
+using Hive.TestKit;
 
 namespace Hive.Benchmarks.Consensus;
 

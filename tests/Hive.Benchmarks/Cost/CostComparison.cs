@@ -1,4 +1,5 @@
 using Hive.Benchmarks.Nodes;
+using Hive.TestKit;
 
 namespace Hive.Benchmarks.Cost;
 

@@ -2,7 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Hive.Benchmarks.Nodes;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 
 namespace Hive.Benchmarks.Edge;
 

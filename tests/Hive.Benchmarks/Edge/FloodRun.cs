@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Hive.Benchmarks.Nodes;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 
 namespace Hive.Benchmarks.Edge;
 

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Hive.TestKit;
 using Microsoft.Win32.SafeHandles;
 
 namespace Hive.Benchmarks.Etcd;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Hive.TestKit;
 
 namespace Hive.Benchmarks.Etcd;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Net;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 
 namespace Hive.Benchmarks.Etcd;
 

@@ -1,8 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using Hive.Benchmarks.Etcd;
-using Hive.EndToEnd.World;
-using Hive.Jepsen.Members;
+using Hive.TestKit;
 
 namespace Hive.Benchmarks.Failover;
 

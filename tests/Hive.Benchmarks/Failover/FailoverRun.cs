@@ -1,7 +1,7 @@
 using System.Globalization;
 using Hive.Client.Connections;
 using Hive.Client.Etcd;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 
 namespace Hive.Benchmarks.Failover;
 

@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Benchmarks.Kubernetes;
 using Hive.Client.Etcd;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using static Hive.Benchmarks.History.BenchmarkCluster;
 
 namespace Hive.Benchmarks.History;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Text;
+using Hive.TestKit;
 
 namespace Hive.Benchmarks.Kubernetes;
 

@@ -3,7 +3,7 @@ using System.Globalization;
 using Hive.Benchmarks.Etcd;
 using Hive.Benchmarks.Etcd.Workloads;
 using Hive.Benchmarks.Wire;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 
 namespace Hive.Benchmarks.Member;
 

@@ -1,3 +1,5 @@
+using Hive.TestKit;
+
 namespace Hive.Benchmarks.Nodes;
 
 /// <summary>A drone with the built-in runtime beside a kubelet with containerd. Both clusters run, and they start pods by turns.</summary>

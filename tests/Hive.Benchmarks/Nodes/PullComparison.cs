@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 
 namespace Hive.Benchmarks.Nodes;
 

@@ -4,9 +4,9 @@ using System.Security.Cryptography.X509Certificates;
 using Hive.Benchmarks.Scheduling;
 using Hive.Client.Connections;
 using Hive.Drone.Shell;
-using Hive.EndToEnd.World;
 using Hive.Objects;
 using Hive.Platform.Certificates;
+using Hive.TestKit;
 
 namespace Hive.Benchmarks.Patience;
 

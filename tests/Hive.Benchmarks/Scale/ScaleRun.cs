@@ -6,8 +6,8 @@ using Hive.Benchmarks.Scheduling;
 using Hive.Client.Etcd;
 using Hive.Client.Kubernetes;
 using Hive.Control;
-using Hive.EndToEnd.World;
 using Hive.Objects;
+using Hive.TestKit;
 using ApiAnswer = Hive.Client.Kubernetes.ApiAnswer;
 using WatchEvent = Hive.Client.Kubernetes.WatchEvent;
 

@@ -2,10 +2,10 @@ using System.Collections.Immutable;
 using System.Net;
 using Hive.Control;
 using Hive.Control.Shell;
-using Hive.EndToEnd.World;
 using Hive.Platform;
 using Hive.Queen;
 using Hive.Store;
+using Hive.TestKit;
 
 namespace Hive.Benchmarks.Scheduling;
 

@@ -3,6 +3,7 @@ using System.Globalization;
 using Hive.Platform;
 using Hive.Store;
 using Hive.Store.Transfer;
+using Hive.TestKit;
 
 namespace Hive.Benchmarks.Store;
 

@@ -4,8 +4,8 @@ using System.Text.Json.Nodes;
 using Hive.Benchmarks.Scale;
 using Hive.Benchmarks.Scheduling;
 using Hive.Client.Kubernetes;
-using Hive.EndToEnd.World;
 using Hive.Objects;
+using Hive.TestKit;
 
 namespace Hive.Benchmarks.Why;
 

@@ -1,6 +1,7 @@
 using Hive.Drone.Pods;
 using Hive.Drone.Shell;
 using Hive.Drone.Tests.Support;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Drone.Tests.AddOns;

@@ -2,6 +2,7 @@ using System.Text;
 using Hive.Drone.Features;
 using Hive.Drone.Tests.Support;
 using Hive.Objects;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Drone.Tests.Features;

@@ -2,6 +2,7 @@ using System.Net;
 using Hive.Images;
 using Hive.Images.Registries;
 using Hive.Images.Store;
+using Hive.TestKit;
 using Microsoft.AspNetCore.Http;
 using Xunit;
 

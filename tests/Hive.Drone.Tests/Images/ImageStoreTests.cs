@@ -3,7 +3,7 @@ using Hive.Drone.Tests.Support;
 using Hive.Images;
 using Hive.Images.Store;
 using Xunit;
-using static Hive.Drone.Tests.Images.TestLayers;
+using static Hive.TestKit.TestLayers;
 
 namespace Hive.Drone.Tests.Images;
 

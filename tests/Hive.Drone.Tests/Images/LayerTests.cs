@@ -6,7 +6,7 @@ using Hive.Images.Layers;
 using Hive.Images.Store;
 using Hive.Primitives;
 using Xunit;
-using static Hive.Drone.Tests.Images.TestLayers;
+using static Hive.TestKit.TestLayers;
 
 namespace Hive.Drone.Tests.Images;
 

@@ -9,6 +9,7 @@ using Hive.Images;
 using Hive.Images.Manifests;
 using Hive.Images.Registries;
 using Hive.Platform.Outside;
+using Hive.TestKit;
 using Microsoft.AspNetCore.Http;
 using Xunit;
 using Xunit.Abstractions;

@@ -10,6 +10,7 @@ using Hive.Images.Registries;
 using Hive.Images.Store;
 using Hive.Objects;
 using Hive.Platform.Outside;
+using Hive.TestKit;
 using Microsoft.AspNetCore.Http;
 using Xunit;
 

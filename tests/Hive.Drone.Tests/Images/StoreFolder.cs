@@ -2,6 +2,7 @@ using Hive.Drone.Tests.Support;
 using Hive.Images.Layers;
 using Hive.Images.Store;
 using Hive.Platform;
+using Hive.TestKit;
 
 namespace Hive.Drone.Tests.Images;
 

@@ -1,5 +1,6 @@
 using Hive.Drone.Shell;
 using Hive.Drone.Tests.Support;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Drone.Tests.Runtimes;

@@ -6,6 +6,7 @@ using Hive.Drone.Tests.Images;
 using Hive.Images.Store;
 using Hive.Objects;
 using Hive.Platform;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Drone.Tests.Support;

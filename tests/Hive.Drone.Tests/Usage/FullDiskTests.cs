@@ -3,6 +3,7 @@ using Hive.Drone.Tests.Support;
 using Hive.Images.Store;
 using Hive.Objects;
 using Hive.Platform;
+using Hive.TestKit;
 using Xunit;
 using static Hive.Drone.Tests.Support.Shown;
 
@@ -44,7 +45,11 @@ public sealed class FullDiskTests : IAsyncLifetime, IDisposable
     {
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync(dataFolder: Data);
         Pod pod = Running("job", Publish("shell", 0), "until test -e /dev/shm/done; do sleep 0.1; done; exit 7");
-        var probe = new Probe { Exec = new() { Command = ["sh", "-c", "test -e /signs/full && : >/dev/shm/done"] }, PeriodSeconds = 1 };
+        var probe = new Objects.Probe
+        {
+            Exec = new() { Command = ["sh", "-c", "test -e /signs/full && : >/dev/shm/done"] },
+            PeriodSeconds = 1,
+        };
         drone.Queens.Put(pod with
         {
             Spec = pod.Spec with

@@ -5,6 +5,7 @@ using Hive.Drone.Tests.Support;
 using Hive.Drone.Tests.Volumes;
 using Hive.Drone.Usage;
 using Hive.Objects;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Drone.Tests.Usage;

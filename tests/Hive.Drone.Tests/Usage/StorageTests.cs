@@ -3,6 +3,7 @@ using Hive.Drone.Tests.Support;
 using Hive.Drone.Usage;
 using Hive.Objects;
 using Hive.Platform;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Drone.Tests.Usage;

@@ -1,6 +1,7 @@
 using Hive.Drone.Shell;
 using Hive.Drone.Tests.Support;
 using Hive.Platform;
+using Hive.TestKit;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 

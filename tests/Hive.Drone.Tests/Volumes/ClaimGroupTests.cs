@@ -4,6 +4,7 @@ using Hive.Drone.Shell;
 using Hive.Drone.Tests.Support;
 using Hive.Objects;
 using Hive.Platform;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Drone.Tests.Volumes;

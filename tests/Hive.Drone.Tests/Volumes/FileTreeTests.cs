@@ -1,5 +1,6 @@
 using Hive.Drone.Tests.Support;
 using Hive.Platform;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Drone.Tests.Volumes;

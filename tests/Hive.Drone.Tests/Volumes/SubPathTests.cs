@@ -1,5 +1,6 @@
 using Hive.Drone.Tests.Support;
 using Hive.Objects;
+using Hive.TestKit;
 using Xunit;
 using static Hive.Drone.Tests.Support.Shown;
 

@@ -4,6 +4,7 @@ using Hive.Drone.Tests.Images;
 using Hive.Drone.Tests.Support;
 using Hive.Images;
 using Hive.Images.Volumes;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Drone.Tests.Volumes;

@@ -3,6 +3,7 @@ using Hive.Drone.Tests.Support;
 using Hive.Drone.Volumes;
 using Hive.Objects;
 using Hive.Platform;
+using Hive.TestKit;
 using Xunit;
 using static Hive.Drone.Tests.Support.Shown;
 

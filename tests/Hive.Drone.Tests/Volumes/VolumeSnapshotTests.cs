@@ -3,6 +3,7 @@ using Hive.Drone.Tests.Support;
 using Hive.Images.Volumes;
 using Hive.Images.Volumes.Snapshots;
 using Hive.Platform;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Drone.Tests.Volumes;

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Net;
 using System.Text;
-using Hive.EndToEnd.World;
 using Hive.Platform.Certificates;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.EndToEnd.Attacks;

@@ -5,8 +5,8 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Hive.EndToEnd.World;
 using Hive.Platform;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.EndToEnd.Attacks;

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
-using Hive.EndToEnd.World;
 using Hive.Platform;
 using Hive.Platform.Certificates;
+using Hive.TestKit;
 using Xunit;
 using Xunit.Abstractions;
 

@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
-using Hive.EndToEnd.World;
 using Hive.Platform.Certificates;
 using Hive.Platform.Outside;
+using Hive.TestKit;
 
 namespace Hive.EndToEnd.Certificates;
 

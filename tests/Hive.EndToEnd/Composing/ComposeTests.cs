@@ -1,8 +1,7 @@
 using System.Formats.Tar;
 using System.Text.Json.Nodes;
-using Hive.Drone.Tests.Images;
 using Hive.EndToEnd.Systems;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 using Xunit.Abstractions;
 

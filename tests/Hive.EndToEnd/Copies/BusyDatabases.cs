@@ -1,6 +1,6 @@
 using System.Globalization;
 using Hive.EndToEnd.Outages.Suite;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 
 namespace Hive.EndToEnd.Copies;
 

@@ -5,8 +5,8 @@ using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
-using Hive.EndToEnd.World;
 using Hive.Network.Encryption;
+using Hive.TestKit;
 
 namespace Hive.EndToEnd.Encryption;
 

@@ -2,7 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Shop;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 using StandbyRecord = Hive.Objects.StandbyRecord;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Shop.Steps;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.EndToEnd.Failovers;

@@ -1,6 +1,6 @@
 using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Shop.Steps;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.EndToEnd.Failovers;

@@ -1,5 +1,5 @@
 using Hive.EndToEnd.Returns;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.EndToEnd.Fates;

@@ -1,7 +1,7 @@
 using System.Formats.Tar;
 using System.Text.Json.Nodes;
-using Hive.Drone.Tests.Images;
 using Hive.Images.Manifests;
+using Hive.TestKit;
 
 namespace Hive.EndToEnd.Kubelet;
 

@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
-using Hive.EndToEnd.World;
 using Hive.Objects.Yaml;
+using Hive.TestKit;
 
 namespace Hive.EndToEnd.Kubelet;
 

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Hive.EndToEnd.Outages;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 
 namespace Hive.EndToEnd.Neighbours;
 

@@ -4,8 +4,8 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Hive.EndToEnd.Outages.Suite;
-using Hive.EndToEnd.World;
 using Hive.Objects;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.EndToEnd.Outages;

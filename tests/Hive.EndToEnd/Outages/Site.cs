@@ -1,4 +1,5 @@
 using Hive.EndToEnd.World;
+using Hive.TestKit;
 
 namespace Hive.EndToEnd.Outages;
 

@@ -5,8 +5,8 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
-using Hive.EndToEnd.World;
 using Hive.Platform;
+using Hive.TestKit;
 
 namespace Hive.EndToEnd.Outages;
 

@@ -1,6 +1,6 @@
 using Hive.EndToEnd.Outages.Situations;
 using Hive.EndToEnd.Outages.Suite;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 using Xunit.Abstractions;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Runtime.InteropServices;
 using System.Text;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Microsoft.Win32.SafeHandles;
 
 namespace Hive.EndToEnd.Outages;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.EndToEnd.Outages;

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Hive.EndToEnd.Outages.Suite;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.EndToEnd.Returns;

@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Hive.EndToEnd.Outages.Suite;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 
 namespace Hive.EndToEnd.Shop;
 

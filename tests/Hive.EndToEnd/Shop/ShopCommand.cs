@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Hive.EndToEnd.Outages.Suite;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 
 namespace Hive.EndToEnd.Shop;
 

@@ -3,10 +3,9 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json.Nodes;
-using Hive.Drone.Tests.Images;
-using Hive.EndToEnd.World;
 using Hive.Images;
 using Hive.Images.Manifests;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.EndToEnd.Systems;

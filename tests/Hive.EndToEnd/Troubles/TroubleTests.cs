@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Commands;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 using Xunit.Abstractions;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.EndToEnd.Upgrading;

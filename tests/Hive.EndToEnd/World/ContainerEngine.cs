@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Hive.TestKit;
 
 namespace Hive.EndToEnd.World;
 

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Hive.TestKit;
 
 namespace Hive.EndToEnd.World;
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Hive.TestKit;
 
 namespace Hive.EndToEnd.World;
 

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
+using Hive.TestKit;
 
 namespace Hive.EndToEnd.World;
 

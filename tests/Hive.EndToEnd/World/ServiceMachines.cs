@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Hive.Client.Connections;
+using Hive.TestKit;
 
 namespace Hive.EndToEnd.World;
 

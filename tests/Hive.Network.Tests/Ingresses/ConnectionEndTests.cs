@@ -1,10 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Hive.EndToEnd.World;
 using Hive.Network.Ingresses;
 using Hive.Network.Services;
 using Hive.Network.Sockets;
+using Hive.TestKit;
 using Xunit;
 using static Hive.Network.Tests.Ingresses.Site;
 

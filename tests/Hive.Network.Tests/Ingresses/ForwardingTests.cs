@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Net;
-using Hive.EndToEnd.World;
 using Hive.Network.Ingresses;
 using Hive.Network.Ingresses.Guards;
 using Hive.Network.Services;
 using Hive.Objects;
+using Hive.TestKit;
 using Microsoft.AspNetCore.Http;
 using Xunit;
 using static Hive.Network.Tests.Ingresses.Site;

@@ -1,8 +1,8 @@
 using System.Net;
-using Hive.EndToEnd.World;
 using Hive.Network.Ingresses;
 using Hive.Network.Services;
 using Hive.Objects;
+using Hive.TestKit;
 using Xunit;
 using static Hive.Network.Tests.Ingresses.Site;
 

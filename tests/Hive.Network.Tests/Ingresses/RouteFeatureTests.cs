@@ -1,8 +1,8 @@
 using System.Net;
-using Hive.EndToEnd.World;
 using Hive.Network.Ingresses;
 using Hive.Network.Ingresses.Guards;
 using Hive.Objects;
+using Hive.TestKit;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;

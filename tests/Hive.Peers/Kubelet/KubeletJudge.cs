@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Hive.Client.Kubernetes;
 using Hive.EndToEnd.Kubelet;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 
 namespace Hive.Peers.Kubelet;
 

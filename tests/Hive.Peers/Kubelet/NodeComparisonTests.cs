@@ -1,7 +1,7 @@
 using System.Globalization;
 using Hive.Drone.Tests.Support;
 using Hive.EndToEnd.Kubelet;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Peers.Kubelet;

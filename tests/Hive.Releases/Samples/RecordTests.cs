@@ -3,8 +3,8 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using Hive.Acme;
 using Hive.Alerts;
-using Hive.EndToEnd.World;
 using Hive.Objects;
+using Hive.TestKit;
 using Xunit;
 using static Hive.Releases.QueenClient;
 

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using SharpCompress.Compressors.Xz;
 
 namespace Hive.Releases.Samples;

@@ -1,8 +1,8 @@
 using System.Globalization;
 using Hive.Configuration;
-using Hive.EndToEnd.World;
 using Hive.Hosting;
 using Hive.Terminal;
+using Hive.TestKit;
 using Microsoft.Extensions.Logging;
 
 namespace Hive.Releases.Samples;

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
-using Hive.EndToEnd.World;
 using Hive.Objects;
 using Hive.Objects.Contracts;
+using Hive.TestKit;
 using Xunit;
 using static Hive.Releases.QueenClient;
 

@@ -2,9 +2,9 @@ using System.Formats.Tar;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
-using Hive.EndToEnd.World;
 using Hive.Objects;
 using Hive.Objects.Contracts;
+using Hive.TestKit;
 
 namespace Hive.Releases.Samples;
 

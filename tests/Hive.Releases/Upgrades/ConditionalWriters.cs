@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Hive.Client.Etcd;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Releases.Upgrades;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 
 namespace Hive.Releases.Upgrades;
 

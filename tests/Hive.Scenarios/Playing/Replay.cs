@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 
 namespace Hive.Scenarios;
 

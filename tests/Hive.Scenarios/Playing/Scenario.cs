@@ -2,8 +2,8 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Hive.EndToEnd.World;
 using Hive.Objects.Yaml;
+using Hive.TestKit;
 
 namespace Hive.Scenarios;
 

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
-using Hive.EndToEnd.World;
 using Hive.Etcd.Import;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Tests.AsEtcd;

@@ -2,10 +2,10 @@ using System.Text.Json.Nodes;
 using Hive.Backups;
 using Hive.Configuration;
 using Hive.Context;
-using Hive.EndToEnd.World;
 using Hive.Store;
 using Hive.Store.Transfer;
 using Hive.Terminal;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Tests.AsEtcd;

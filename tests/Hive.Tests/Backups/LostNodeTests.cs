@@ -1,8 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using Hive.Drone.Tests.Images;
-using Hive.EndToEnd.World;
 using Hive.Objects;
+using Hive.TestKit;
 using Hive.Transfer.Volumes;
 using Xunit;
 

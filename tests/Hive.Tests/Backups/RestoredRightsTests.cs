@@ -1,5 +1,5 @@
-using Hive.EndToEnd.World;
 using Hive.Objects;
+using Hive.TestKit;
 using Hive.Transfer.Volumes;
 using Xunit;
 

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Hive.Backups;
-using Hive.EndToEnd.World;
 using Hive.Platform;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Tests.Backups;

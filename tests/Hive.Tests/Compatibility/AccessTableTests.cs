@@ -2,8 +2,8 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Security.Cryptography.X509Certificates;
 using Hive.Api.Authorization;
-using Hive.EndToEnd.World;
 using Hive.Platform.Certificates;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Tests.Compatibility;

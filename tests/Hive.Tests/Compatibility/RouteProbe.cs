@@ -3,7 +3,7 @@ using System.Net.Http.Headers;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 
 namespace Hive.Tests.Compatibility;
 

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Hive.Client.Kubernetes;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Tests.Compatibility;

@@ -1,5 +1,5 @@
 using Hive.Compose;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Tests.Composing;

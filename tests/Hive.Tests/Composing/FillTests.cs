@@ -1,5 +1,5 @@
 using Hive.Drone.Runtimes;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Tests.Composing;

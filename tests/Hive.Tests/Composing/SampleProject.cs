@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Hive.Compose;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 
 namespace Hive.Tests.Composing;
 

@@ -1,5 +1,5 @@
 using Hive.Commands.Streams;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Tests.Daily;

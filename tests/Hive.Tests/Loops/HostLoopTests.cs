@@ -1,7 +1,7 @@
 using Hive.Configuration;
-using Hive.EndToEnd.World;
 using Hive.Hosting;
 using Hive.Platform.Loops;
+using Hive.TestKit;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;

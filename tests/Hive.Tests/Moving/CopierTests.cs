@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Hive.Transfer.Copying;
 using Xunit;
 using static Hive.Tests.Moving.Saved;

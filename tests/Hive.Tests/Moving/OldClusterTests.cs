@@ -4,7 +4,7 @@ using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Commands.Moving;
 using Hive.Configuration;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Hive.Transfer;
 using Hive.Transfer.Moving;
 using Xunit;

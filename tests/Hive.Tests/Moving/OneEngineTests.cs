@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Hive.Transfer;
 using Hive.Transfer.Copying;
 using Xunit;

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using Hive.Context;
-using Hive.EndToEnd.World;
 using Hive.Installation.Upgrading;
 using Hive.Objects;
+using Hive.TestKit;
 using Hive.Upgrades;
 using Xunit;
 

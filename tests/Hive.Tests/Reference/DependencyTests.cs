@@ -1,5 +1,5 @@
 using System.Xml.Linq;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Tests.Reference;

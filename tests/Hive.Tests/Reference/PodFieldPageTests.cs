@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Hive.Drone.Features;
 using Hive.Objects;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Tests.Reference;
@@ -28,7 +29,7 @@ public sealed partial class PodFieldPageTests
     [InlineData(typeof(ResourceRequirements))]
     [InlineData(typeof(ContainerPort))]
     [InlineData(typeof(VolumeMount))]
-    [InlineData(typeof(Probe))]
+    [InlineData(typeof(Objects.Probe))]
     [InlineData(typeof(Lifecycle))]
     [InlineData(typeof(LifecycleHandler))]
     public void Each_field_has_a_row(Type part)

@@ -14,6 +14,7 @@ using Hive.Network;
 using Hive.Objects;
 using Hive.Queen;
 using Hive.Store;
+using Hive.TestKit;
 using Hive.Tests.Compatibility;
 using Xunit;
 

@@ -1,4 +1,4 @@
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 using Hive.Tests.AsEtcd;
 using Xunit;
 

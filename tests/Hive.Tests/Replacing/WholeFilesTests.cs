@@ -1,7 +1,7 @@
 using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
-using Hive.Drone.Tests.Support;
 using Hive.Platform;
+using Hive.TestKit;
 using Hive.Tests.AsEtcd;
 using Xunit;
 

@@ -1,6 +1,5 @@
 using System.Text;
 using Hive.Api.Authorization;
-using Hive.Api.Tests.Hosting;
 
 namespace Hive.Tests.Tenants;
 
@@ -31,7 +30,8 @@ internal static class WorstInputs
         var largest = new Input("", "", Crowd);
         foreach (Route route in Routes.All)
         {
-            string path = $"{RoleHolder.PathOf(route)}?namespace={new string('n', 30_000)}";
+            string matched = route.Path.Replace("/**", "", StringComparison.Ordinal).Replace("*", "nothing", StringComparison.Ordinal);
+            string path = $"{matched}?namespace={new string('n', 30_000)}";
             foreach (string method in route.Methods.Split(' '))
             {
                 yield return method == "GET" ? new Input(method, path) : largest with { Method = method, Path = path };

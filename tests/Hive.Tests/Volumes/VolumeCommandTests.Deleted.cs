@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
-using Hive.EndToEnd.World;
 using Hive.Objects;
+using Hive.TestKit;
 using Hive.Transfer.Volumes;
 using Xunit;
 

@@ -1,6 +1,6 @@
-using Hive.EndToEnd.World;
 using Hive.Objects;
 using Hive.Terminal;
+using Hive.TestKit;
 using Hive.Transfer.Volumes;
 using Xunit;
 

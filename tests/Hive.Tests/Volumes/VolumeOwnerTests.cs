@@ -1,7 +1,7 @@
 using System.Formats.Tar;
 using Hive.Client.Kubernetes;
-using Hive.EndToEnd.World;
 using Hive.Objects;
+using Hive.TestKit;
 using Hive.Transfer.Volumes;
 using Xunit;
 

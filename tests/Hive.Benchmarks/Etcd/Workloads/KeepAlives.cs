@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Hive.Benchmarks.Wire;
+using Hive.TestKit;
 
 namespace Hive.Benchmarks.Etcd.Workloads;
 

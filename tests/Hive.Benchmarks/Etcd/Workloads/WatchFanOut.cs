@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Diagnostics;
 using Hive.Benchmarks.Wire;
+using Hive.TestKit;
 
 namespace Hive.Benchmarks.Etcd.Workloads;
 

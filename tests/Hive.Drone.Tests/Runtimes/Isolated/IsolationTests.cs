@@ -7,6 +7,7 @@ using Hive.Drone.Tests.Serving;
 using Hive.Drone.Tests.Support;
 using Hive.Objects;
 using Hive.Platform;
+using Hive.TestKit;
 using Xunit;
 using static Hive.Drone.Tests.Support.Shown;
 

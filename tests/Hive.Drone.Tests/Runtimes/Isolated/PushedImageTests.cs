@@ -3,6 +3,7 @@ using Hive.Drone.Runtimes;
 using Hive.Drone.Runtimes.Process;
 using Hive.Drone.Tests.Images;
 using Hive.Drone.Tests.Support;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Drone.Tests.Runtimes.Isolated;

@@ -6,6 +6,7 @@ using Hive.Images;
 using Hive.Images.Pushed;
 using Hive.Images.Store;
 using Hive.Objects;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Drone.Tests.Runtimes.Isolated;

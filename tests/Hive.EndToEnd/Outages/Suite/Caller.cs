@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 
 namespace Hive.EndToEnd.Outages.Suite;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 
 namespace Hive.EndToEnd.Outages.Suite;
 

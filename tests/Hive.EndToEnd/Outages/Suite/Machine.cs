@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using Hive.EndToEnd.World;
-using Hive.Jepsen.Members;
+using Hive.TestKit;
 
 namespace Hive.EndToEnd.Outages.Suite;
 

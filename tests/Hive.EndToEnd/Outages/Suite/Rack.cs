@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Hive.EndToEnd.World;
-using Hive.Jepsen.Members;
+using Hive.TestKit;
 
 namespace Hive.EndToEnd.Outages.Suite;
 

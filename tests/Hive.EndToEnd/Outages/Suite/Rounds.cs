@@ -1,3 +1,5 @@
+using Hive.TestKit;
+
 namespace Hive.EndToEnd.Outages.Suite;
 
 /// <summary>
@@ -150,7 +152,7 @@ public sealed class Rounds(RackOptions options, Action<string> say) : IAsyncDisp
 
     private async Task KeepObjectsAsync()
     {
-        World.ToolResult objects = await _rack.KubectlAsync(
+        ToolResult objects = await _rack.KubectlAsync(
             null, "get", "nodes,pods,jobs,replicasets,endpointslices,events", "--output", "yaml", "--request-timeout", "10s");
         await File.WriteAllTextAsync(Path.Combine(options.Logs, "objects.yaml"), objects.Output + objects.Error);
     }

@@ -4,8 +4,8 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Hive.EndToEnd.Outages;
 using Hive.EndToEnd.Outages.Suite;
-using Hive.EndToEnd.World;
 using Hive.Objects;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.EndToEnd.Shop.Steps;

@@ -3,6 +3,7 @@ using Hive.Client.Kubernetes;
 using Hive.EndToEnd.World;
 using Hive.Objects;
 using Hive.Objects.Yaml;
+using Hive.TestKit;
 
 namespace Hive.EndToEnd.Troubles.Breaking;
 

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Hive.EndToEnd.Outages;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 
 namespace Hive.EndToEnd.Troubles.Breaking;
 

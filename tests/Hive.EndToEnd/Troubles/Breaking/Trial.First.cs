@@ -1,4 +1,4 @@
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 
 namespace Hive.EndToEnd.Troubles.Breaking;
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Hive.EndToEnd.Outages;
 using Hive.EndToEnd.World;
+using Hive.TestKit;
 
 namespace Hive.EndToEnd.Troubles.Breaking;
 

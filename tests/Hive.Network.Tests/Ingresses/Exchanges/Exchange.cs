@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Hive.EndToEnd.World;
+using Hive.TestKit;
 
 namespace Hive.Network.Tests.Ingresses;
 

@@ -2,10 +2,10 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Hive.EndToEnd.World;
 using Hive.Network.Ingresses;
 using Hive.Network.Services;
 using Hive.Objects;
+using Hive.TestKit;
 
 namespace Hive.Network.Tests.Ingresses;
 
