@@ -123,7 +123,7 @@ internal sealed class ObjectServer : IDisposable
         new("revision-jumps", _jumps.RunAsync),
         new("default-roles", new SystemRoles(Storage, Writer).RunAsync),
         new("extension-servers", new ExtensionMonitor(Queen, _extensions, _extensionClient, Writer, Options.Limits, Options.Time).RunAsync),
-        new("extension-authentication", new ExtensionAuthentication(Storage, Writer, Options.Tls, Options.Signer.AuthorityPem).RunAsync),
+        new("extension-authentication", new ExtensionAuthentication(Storage, Writer, Options.Tls, Options.Signer).RunAsync),
     ];
 
     public void Dispose()
@@ -152,7 +152,7 @@ internal sealed class ObjectServer : IDisposable
             .. Options.Features?.AdmissionRules(Authorizer) ?? [],
         ];
         return StandardAdmission()
-            .Behind(new TokenSecrets(Credentials.Tokens, Options.Signer.AuthorityPem))
+            .Behind(new TokenSecrets(Credentials.Tokens, () => Options.Signer.AuthorityPem))
             .Behind(rights)
             .Behind(new FeatureLevels(Queen))
             .BehindCheck(new NodeRequests());

@@ -121,8 +121,8 @@ internal static class ClusterCertificates
     }
 
     /// <summary>
-    /// Renews certificates that are due while the cluster runs. If the administrator's certificate
-    /// is renewed, the client files are, too.
+    /// Renews certificates that are due while the cluster runs. If the authority's or the
+    /// administrator's certificate is renewed, the client files are, too.
     /// </summary>
     public static void Renew(ClusterFile cluster, DateTimeOffset now)
     {
@@ -157,9 +157,27 @@ internal static class ClusterCertificates
         return File.Exists(file) ? [.. SystemFile.ReadLines(file).Select(SettingTable.CertificateNames.ParseEntry).OfType<string>()] : [];
     }
 
-    /// <returns>True if the administrator has a new certificate.</returns>
+    /// <summary>True if the folder has the key of an authority that Hive must renew now.</summary>
+    public static bool IsAuthorityDue(CertificateFolder folder, DateTimeOffset now)
+    {
+        if (!folder.HasAuthority) return false;
+        using X509Certificate2 authority = folder.LoadAuthority();
+        return AuthorityRenewal.IsDue(authority, now);
+    }
+
+    /// <summary>Signs the authority's key again. Returns false if its certificate already ends later than a new one would.</summary>
+    public static bool RenewAuthority(CertificateFolder folder, DateTimeOffset now)
+    {
+        using CertificateAuthority authority = folder.LoadAuthorityWithKey();
+        return folder.TakeRenewedAuthority(authority.Renew(now));
+    }
+
+    /// <returns>True if the authority or the administrator has a new certificate.</returns>
     private static bool Issue(ClusterFile cluster, CertificateFolder folder, DateTimeOffset now)
     {
+        bool isAuthorityDue = IsAuthorityDue(folder, now);
+        if (isAuthorityDue) RenewAuthority(folder, now);
+
         using CertificateAuthority authority = folder.LoadAuthorityWithKey(cluster.CertificateLife);
         string[] names = NamesOfSettings(folder);
         foreach (QueenEntry queen in cluster.Queens)
@@ -175,8 +193,9 @@ internal static class ClusterCertificates
         {
             folder.Ensure(authority, ServiceAccounts, new CertificateSubject("hive-service-accounts", "", []), CertificateUse.Client, now);
         }
-        return folder.Ensure(authority, Admin, new CertificateSubject("hive-admin", CertificateNames.Masters, []),
-            CertificateUse.Client, now);
+        var admin = new CertificateSubject("hive-admin", CertificateNames.Masters, []);
+        bool isAdminRenewed = folder.Ensure(authority, Admin, admin, CertificateUse.Client, now);
+        return isAuthorityDue || isAdminRenewed;
     }
 
     /// <summary>

@@ -100,8 +100,7 @@ internal sealed class MemberFiles
         var trusted = new X509Certificate2Collection();
         trusted.ImportFromPem(profile.ReadAuthority());
         using X509Certificate2 own = ClusterCertificates.FolderOf(_cluster).LoadAuthority();
-        byte[] ownKey = own.GetPublicKey();
-        return trusted.Any(authority => authority.GetPublicKey().AsSpan().SequenceEqual(ownKey));
+        return trusted.Any(authority => AuthorityRenewal.AreOfOneAuthority(authority, own));
     }
 
     private void Write(IEnumerable<QueenEntry> queens)

@@ -18,7 +18,7 @@ internal sealed class ClusterSigner(ClusterFile cluster, CertificateFolder folde
     private static readonly StatusError NoKey =
         StatusErrors.Unavailable("this queen does not have the key of the certificate authority; ask another queen");
 
-    public string AuthorityPem { get; } = SystemFile.ReadText(folder.AuthorityFile);
+    public string AuthorityPem => SystemFile.ReadText(folder.AuthorityFile);
 
     /// <summary>Everything that a machine needs to become a queen.</summary>
     /// <param name="current">The current cluster file.</param>

@@ -18,9 +18,10 @@ internal sealed class DroneCertificate(CertificateFolder folder, string node, Ku
     {
         try
         {
-            IssuedCertificate next = await NodeCertificates.RenewAsync(client, node, cancellation);
+            (IssuedCertificate next, string authority) = await NodeCertificates.RenewAsync(client, node, cancellation);
             using DirectoryLock held = await DirectoryLock.TakeAsync(folder.Path, cancellation);
             folder.Put(node, next);
+            folder.TakeRenewedAuthority(authority);
             return null;
         }
         catch (Exception failure) when (failure is DroneStartException or IOException or UnauthorizedAccessException)

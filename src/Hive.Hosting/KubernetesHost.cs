@@ -108,6 +108,7 @@ internal sealed class KubernetesHost(
         [
             new("controllers", run => WatchAsync(_control, run)) { EndsProcess = true },
             new("api-announcement", new QueenAnnouncement(queen, self, certificates, log).RunAsync),
+            new("authority-exchange", new AuthorityExchange(queen, cluster).RunAsync),
             new("encryption-keys", keys.RunAsync),
             new("api-address", new ApiAddressKeeper(queen, shared, log).RunAsync),
             new CertificateNameKeeper(queen, cluster, self.Name, tls.Own, log).Loop,

@@ -60,7 +60,12 @@ internal sealed class QueenAnnouncement(IQueen queen, QueenEntry self, Certifica
     {
         byte[] pem = SystemFile.ReadBytes(certificates.AuthorityFile);
         byte[] key = Encoding.UTF8.GetBytes(HiveKeys.ClusterCa);
-        if (queen.Store.Snapshot().Get(key) is { } present && present.Value.Span.SequenceEqual(pem)) return;
+        if (queen.Store.Snapshot().Get(key) is { } present)
+        {
+            string stored = Encoding.UTF8.GetString(present.Value.Span);
+            bool hasMissedRenewal = AuthorityRenewal.Renews(stored, Encoding.UTF8.GetString(pem));
+            if (hasMissedRenewal || present.Value.Span.SequenceEqual(pem)) return;
+        }
         var put = new PutOperation(key, pem);
         // A store without the certificate is new. So a store with the certificate and without settings is from an earlier release.
         var founding = new TxnOperation(

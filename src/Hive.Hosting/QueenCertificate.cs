@@ -13,12 +13,13 @@ internal sealed class QueenCertificate(ClusterFile cluster, string name, TimePro
 
     public X509Certificate2? Read() => TryLoad(_folder, name);
 
-    /// <summary>The administrator's certificate has no process of its own, and its time differs from the queen's.</summary>
+    /// <summary>The authority and the administrator have no process of their own, and their times differ from the queen's.</summary>
     public bool IsAnotherDue()
     {
         using X509Certificate2? admin = _folder.HasAuthority ? TryLoad(_folder, ClusterCertificates.Admin) : null;
         DateTimeOffset now = time.GetUtcNow();
-        return admin is not null && (CertificateLife.IsDue(admin, now) || CertificateLife.IsEarly(admin, now));
+        bool isAdminDue = admin is not null && (CertificateLife.IsDue(admin, now) || CertificateLife.IsEarly(admin, now));
+        return isAdminDue || (_folder.AuthorityProblem() is null && ClusterCertificates.IsAuthorityDue(_folder, now));
     }
 
     public async Task<string?> RenewAsync(CancellationToken cancellation)

@@ -9,7 +9,7 @@ namespace Hive.Api.Admission;
 /// they name. The token does not expire, but becomes invalid when the Secret or the account is
 /// deleted.
 /// </summary>
-public sealed class TokenSecrets(ServiceAccountTokens tokens, string authorityPem) : IAdmissionRule
+public sealed class TokenSecrets(ServiceAccountTokens tokens, Func<string> readAuthorityPem) : IAdmissionRule
 {
     private const string TokenKey = "token";
     private const string AccountName = "kubernetes.io/service-account.name";
@@ -66,7 +66,7 @@ public sealed class TokenSecrets(ServiceAccountTokens tokens, string authorityPe
             SecretName: secret.Metadata.Name, SecretUid: secret.Metadata.Uid);
         return OrdinalMap<Bytes>.Empty
             .With(TokenKey, Bytes.FromText(tokens.Issue(claims)))
-            .With("ca.crt", Bytes.FromText(authorityPem))
+            .With("ca.crt", Bytes.FromText(readAuthorityPem()))
             .With("namespace", Bytes.FromText(of.Namespace));
     }
 }

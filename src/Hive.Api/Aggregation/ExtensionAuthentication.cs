@@ -17,22 +17,29 @@ namespace Hive.Api.Aggregation;
 /// <c>extension-apiserver-authentication</c>, with the cluster's authority and the names of the
 /// queens. Each queen adds its own name.
 /// </summary>
-public sealed class ExtensionAuthentication(ObjectStorage storage, ObjectWriter writer, TlsIdentity tls, string authorityPem)
+public sealed class ExtensionAuthentication(ObjectStorage storage, ObjectWriter writer, TlsIdentity tls, ICertificateSigner signer)
 {
     private const string Space = "kube-system", MapName = "extension-apiserver-authentication", Names = "requestheader-allowed-names";
 
     private static readonly TimeSpan TryAgainAfter = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LookForRenewalEvery = TimeSpan.FromMinutes(1);
 
     private static WriteIntent Intent => WriteIntent.OfServer(new Caller("system:aggregator", [Caller.Masters]), "hive-aggregator");
 
-    /// <summary>Ends when the ConfigMap exists with the right content.</summary>
+    /// <summary>Writes the ConfigMap at the start, and after each renewal of the authority.</summary>
     public async Task RunAsync(LoopRun run)
     {
-        // In a new cluster, the namespace does not exist yet.
-        while (await EnsureMapAsync(run.Cancellation) is { } error)
+        while (true)
         {
-            run.FailIfRefused(error);
-            await run.PauseAsync(TryAgainAfter);
+            string written = signer.AuthorityPem;
+
+            // In a new cluster, the namespace does not exist yet.
+            while (await EnsureMapAsync(run.Cancellation) is { } error)
+            {
+                run.FailIfRefused(error);
+                await run.PauseAsync(TryAgainAfter);
+            }
+            while (signer.AuthorityPem == written) await run.PauseAsync(LookForRenewalEvery);
         }
     }
 
@@ -51,6 +58,7 @@ public sealed class ExtensionAuthentication(ObjectStorage storage, ObjectWriter 
     private StringMap Complete(StringMap data)
     {
         SortedSet<string> names = [.. NamesIn(data.Get(Names)), CertificateNames.Of(tls.Own.Current).CommonName];
+        string authorityPem = signer.AuthorityPem;
         return data
             .With("client-ca-file", authorityPem)
             .With("requestheader-client-ca-file", authorityPem)

@@ -38,8 +38,9 @@ internal static class RestoredFiles
     {
         CertificateFolder folder = ClusterCertificates.FolderOf(cluster);
         if (ClusterCertificates.IsUnused(folder)) return;
-        string? saved = manifest.Keys.GetValueOrDefault("ca.crt");
-        if (File.Exists(folder.AuthorityFile) && SystemFile.ReadText(folder.AuthorityFile) == saved) return;
+        string saved = manifest.Keys.GetValueOrDefault("ca.crt") ?? "";
+        string present = File.Exists(folder.AuthorityFile) ? SystemFile.ReadText(folder.AuthorityFile) : "";
+        if (AuthorityRenewal.AreOfOneAuthority(present, saved)) return;
         throw new UsageException($"{folder.Path} has the keys of another cluster; move that folder away, or remove the cluster with "
             + "`hive uninstall --purge`. Nothing was changed");
     }

@@ -31,21 +31,23 @@ internal static class RestoredKeys
         key.ImportFromPem(SystemFile.ReadText(keyFile));
         var tokens = ServiceAccountTokens.OfCluster(key);
         string authority = SystemFile.ReadText(folder.AuthorityFile);
-        var issuer = new TokenSecrets(tokens, authority);
+        var issuer = new TokenSecrets(tokens, () => authority);
         SavedState saved = state.Present;
         foreach (Secret secret in saved.All<Secret>())
         {
             if (issuer.Renew(secret, name => saved.Find<ServiceAccount>(secret.Namespace, name), Time.From(now)) is not { } fresh) continue;
-            if (KeysOf(secret) == KeysOf(fresh)) continue;
+            if (HaveSameKeys(secret, fresh)) continue;
             state.Put(fresh);
             reporter.Warn($"the Secret {secret.Namespace}/{secret.Name} has a new token; give it to the clients that have the old one");
         }
     }
 
     /// <summary>The header of a token names the key that has signed it.</summary>
-    private static (string Authority, string Header) KeysOf(Secret secret)
+    private static bool HaveSameKeys(Secret one, Secret other)
     {
-        string TextOf(string entry) => secret.Data.TryGetValue(entry, out Bytes value) ? value.ToString() : "";
-        return (TextOf("ca.crt"), TextOf("token").Split('.')[0]);
+        static string TextOf(Secret secret, string entry) => secret.Data.TryGetValue(entry, out Bytes value) ? value.ToString() : "";
+        static string HeaderOf(Secret secret) => TextOf(secret, "token").Split('.')[0];
+
+        return HeaderOf(one) == HeaderOf(other) && AuthorityRenewal.AreOfOneAuthority(TextOf(one, "ca.crt"), TextOf(other, "ca.crt"));
     }
 }

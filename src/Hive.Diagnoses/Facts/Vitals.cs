@@ -16,6 +16,7 @@ public static class Vitals
 {
     private const long LowBytes = 2L << 30, FullBytes = 1 << 20;
     private static readonly TimeSpan Soon = TimeSpan.FromDays(30);
+    private static readonly TimeSpan AuthorityNotice = TimeSpan.FromDays(180);
 
     /// <summary>Returns null if the queens have a majority.</summary>
     public static Vital? OfMajority(ClusterFacts facts) => facts.NoMajority is not { } verdict ? null
@@ -117,6 +118,21 @@ public static class Vitals
             ? new(Rule, Severity.Failure, "its certificate has expired", $"{title} expired {Words.Span(-left)} ago", Renew)
             : new(Rule, left < Soon && left < life / 6 ? Severity.Warning : null, "its certificate expires soon",
                 $"{title} expires in {Words.Span(left)}", Renew);
+    }
+
+    /// <summary>Hive renews its own authority years before the end. The owner needs time for any other one.</summary>
+    public static Vital OfAuthority(string title, TimeSpan left, TimeSpan life)
+    {
+        const string Renew = "run `hive certs --renew-authority` on a queen that has ca.key, and make new kubeconfigs for other machines";
+        const string Effect = "kubectl and pods then refuse the API";
+        if (left <= TimeSpan.Zero)
+        {
+            string found = $"{title} expired {Words.Span(-left)} ago, so kubectl and pods refuse the API";
+            return new("cluster-certificate", Severity.Failure, "its certificate has expired", found, Renew);
+        }
+        bool endsSoon = left < AuthorityNotice && left < life / 3;
+        return new("cluster-certificate", endsSoon ? Severity.Warning : null, "its certificate expires soon",
+            $"{title} expires in {Words.Span(left)}; {Effect}", Renew);
     }
 
     private static Vital OfRepository(BackupHealth backups)

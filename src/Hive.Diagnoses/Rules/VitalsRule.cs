@@ -55,7 +55,10 @@ internal static class VitalsRule
         }
         foreach (CertificateFacts one in facts.Certificates)
         {
-            yield return (one.Owner, Vitals.OfCertificate($"the certificate of {one.Owner.Name}", one.End - cluster.Now, one.Life));
+            string title = $"the certificate of {one.Owner.Name}";
+            TimeSpan left = one.End - cluster.Now;
+            bool isAuthority = one.Owner == ClusterFacts.Part("authority");
+            yield return (one.Owner, isAuthority ? Vitals.OfAuthority(title, left, one.Life) : Vitals.OfCertificate(title, left, one.Life));
         }
         foreach ((string name, string problem) in facts.FailingReceivers)
         {

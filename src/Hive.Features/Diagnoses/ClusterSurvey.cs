@@ -75,7 +75,7 @@ internal sealed class ClusterSurvey(
             Snapshots = [.. readings.Select(SnapshotsOf).OfType<SnapshotFacts>()],
             Disks = [.. readings.Select(DiskOf).OfType<DiskFacts>()],
             SlowDisks = [.. FindSlowDisks(readings)],
-            Certificates = [Authority, .. readings.Select(CertificateOf).OfType<CertificateFacts>()],
+            Certificates = [AuthorityOf(options.Signer.AuthorityPem), .. readings.Select(CertificateOf).OfType<CertificateFacts>()],
             FailingLoops = [.. readings.Where(one => one.IsCurrent).SelectMany(FailingLoopsOf)],
             FailingReceivers = [.. AlertRecords.LedgerOf(state).Failing.Select(one => (one.Name, one.Problem))],
             Rollback = RollbackNote.Find(Storage, state, queen.Status.Epoch),
@@ -107,8 +107,6 @@ internal sealed class ClusterSurvey(
         ];
         return health with { Repository = repository with { Sights = sights, SilentQueens = members.Length - sights.Length } };
     }
-
-    private CertificateFacts Authority => field ??= AuthorityOf(options.Signer.AuthorityPem);
 
     private static CertificateFacts AuthorityOf(string pem)
     {

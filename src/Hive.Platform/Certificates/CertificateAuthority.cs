@@ -42,9 +42,7 @@ public sealed record CertificateSubject(string CommonName, string Organization, 
 /// </summary>
 public sealed class CertificateAuthority : IDisposable
 {
-    /// <summary>
-    /// Validity of the authority's own certificate: longer than the expected life of a cluster.
-    /// </summary>
+    /// <summary>Validity of the authority's own certificate, from its creation or its last renewal.</summary>
     public static readonly TimeSpan AuthorityLifetime = TimeSpan.FromDays(3650);
 
     private readonly X509Certificate2 _certificate;
@@ -71,7 +69,7 @@ public sealed class CertificateAuthority : IDisposable
     public static CertificateAuthority Create(string clusterName, DateTimeOffset now)
     {
         using ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var subject = new CertificateSubject($"{clusterName} authority", "hive", []);
+        var subject = new CertificateSubject(clusterName + AuthorityRenewal.NameSuffix, AuthorityRenewal.Organization, []);
         var request = new CertificateRequest(subject.ToDistinguishedName(), key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, true, 0, true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, true));
@@ -147,6 +145,23 @@ public sealed class CertificateAuthority : IDisposable
         return certificate.ExportCertificatePem();
     }
 
+    /// <summary>
+    /// Returns the authority's certificate with a later end, as PEM. Its start stays, so that a renewal
+    /// by a clock that is ahead does no harm.
+    /// </summary>
+    public string Renew(DateTimeOffset now)
+    {
+        var request = new CertificateRequest(_certificate.SubjectName, _certificate.PublicKey, HashAlgorithmName.SHA256);
+
+        // The identifier of the issuer can name the former serial number, and a root needs none.
+        IEnumerable<X509Extension> kept = _certificate.Extensions.Where(one => one is not X509AuthorityKeyIdentifierExtension);
+        foreach (X509Extension extension in kept) request.CertificateExtensions.Add(extension);
+
+        byte[] serial = RandomNumberGenerator.GetBytes(16);
+        using X509Certificate2 renewed = Create(request, _certificate.NotBefore, now + AuthorityLifetime, serial);
+        return renewed.ExportCertificatePem();
+    }
+
     /// <summary>True if the time is before the authority was made. Then the clock is wrong, and not a certificate.</summary>
     public bool IsYoungerThan(DateTimeOffset now) => CertificateLife.IsEarly(_certificate, now);
 
@@ -168,15 +183,18 @@ public sealed class CertificateAuthority : IDisposable
         }
         if (hosts.Count > 0) request.CertificateExtensions.Add(AlternativeNames(hosts));
         DateTimeOffset end = life is { } wanted && wanted < LeafLife ? now + wanted : CertificateLife.EndOf(now, LeafLife);
-        if (end > _certificate.NotAfter) end = _certificate.NotAfter;
+        return Create(request, now - CertificateLife.ClockSkew, end, serial ?? RandomNumberGenerator.GetBytes(16));
+    }
+
+    private X509Certificate2 Create(CertificateRequest request, DateTimeOffset start, DateTimeOffset end, byte[] serial)
+    {
         using AsymmetricAlgorithm key = OpenKey();
         // Uses a signature generator, because the request may have another kind of key than the authority. For example, openssl
         // makes RSA keys.
         X509SignatureGenerator signer = key is RSA rsa
             ? X509SignatureGenerator.CreateForRSA(rsa, RSASignaturePadding.Pkcs1)
             : X509SignatureGenerator.CreateForECDsa((ECDsa)key);
-        return request.Create(_certificate.SubjectName, signer, now - CertificateLife.ClockSkew, end,
-            serial ?? RandomNumberGenerator.GetBytes(16));
+        return request.Create(_certificate.SubjectName, signer, start, end, serial);
     }
 
     private AsymmetricAlgorithm OpenKey() => (AsymmetricAlgorithm?)_certificate.GetECDsaPrivateKey() ?? _certificate.GetRSAPrivateKey()

@@ -113,6 +113,19 @@ public sealed class CertificateFolder(string path)
         Write(AuthorityFile, certificatePem, Public);
     }
 
+    /// <summary>Stores a later certificate of this folder's authority. Returns false, and changes nothing, for any other text.</summary>
+    public bool TakeRenewedAuthority(string offeredPem)
+    {
+        string present = SystemFile.ReadText(AuthorityFile);
+        if (!AuthorityRenewal.Renews(offeredPem, present)) return false;
+
+        // The owner may have added further certificates to the file.
+        using var offered = X509Certificate2.CreateFromPem(offeredPem);
+        Range first = PemEncoding.Find(present).Location;
+        PutAuthority(present[..first.Start] + offered.ExportCertificatePem() + present[first.End..]);
+        return true;
+    }
+
     /// <summary>Loads a certificate with its key, for TLS.</summary>
     /// <exception cref="CryptographicException">The files are not a certificate and a key, or do
     /// not belong together.</exception>

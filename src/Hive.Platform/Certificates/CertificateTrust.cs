@@ -10,6 +10,10 @@ namespace Hive.Platform.Certificates;
 /// have the identity that the purpose requires. Host names are not compared, because each queen may
 /// answer for any other, and a drone is identified by its node's name.
 /// </summary>
+/// <remarks>
+/// As in RFC 5280 §6.1, the authority is a name and a key, and its own dates do not count. So a
+/// process or a machine that has missed a renewal of the authority still trusts its cluster.
+/// </remarks>
 public sealed class CertificateTrust(X509Certificate2Collection authorities, TimeProvider? time = null)
 {
     private readonly TimeProvider _time = time ?? TimeProvider.System;
@@ -107,12 +111,21 @@ public sealed class CertificateTrust(X509Certificate2Collection authorities, Tim
     {
         foreach (X509ChainStatus status in chain.ChainStatus)
         {
-            if (status.Status != X509ChainStatusFlags.NoError) return Words(shown, status);
+            if (status.Status == X509ChainStatusFlags.NoError) continue;
+            if (status.Status == X509ChainStatusFlags.NotTimeValid && IsOnlyAuthorityOutOfDate(chain)) continue;
+            return Words(shown, status);
         }
         CertificateNames names = CertificateNames.Of(shown);
         bool expected = (purpose.Organization.Length == 0 || names.IsIn(purpose.Organization))
             && (purpose.CommonName.Length == 0 || names.CommonName == purpose.CommonName);
         return expected ? null : $"the certificate of {shown.Subject} does not belong to {purpose.Role}";
+    }
+
+    private static bool IsOnlyAuthorityOutOfDate(X509Chain chain)
+    {
+        X509ChainElement[] signed = [.. chain.ChainElements.SkipLast(1)];
+        IEnumerable<X509ChainStatus> faults = signed.SelectMany(element => element.ChainElementStatus);
+        return signed.Length > 0 && faults.All(fault => fault.Status != X509ChainStatusFlags.NotTimeValid);
     }
 
     private static string Words(X509Certificate2 shown, X509ChainStatus status) => status.Status switch

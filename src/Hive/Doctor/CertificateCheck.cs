@@ -13,24 +13,36 @@ internal sealed class CertificateCheck : ICheck
 {
     public Task<IReadOnlyList<Finding>> LookAsync(Patient patient, CancellationToken cancellation)
     {
-        string? folder = patient.Cluster is { } cluster ? ClusterCertificates.FolderOf(cluster).Path : null;
-        if (!Directory.Exists(folder)) return Task.FromResult<IReadOnlyList<Finding>>([]);
-        string[] files = [.. Directory.EnumerateFiles(folder, "*.crt").Order(StringComparer.Ordinal)];
-        Finding[] troubled = [.. files.Select(Judge).OfType<Finding>()];
+        CertificateFolder? folder = patient.Cluster is { } cluster ? ClusterCertificates.FolderOf(cluster) : null;
+        if (folder is null || !Directory.Exists(folder.Path)) return Task.FromResult<IReadOnlyList<Finding>>([]);
+        string[] files = [.. Directory.EnumerateFiles(folder.Path, "*.crt").Order(StringComparer.Ordinal)];
+        Finding[] troubled = [.. files.Select(file => Judge(file, folder)).OfType<Finding>()];
         return Task.FromResult<IReadOnlyList<Finding>>(
             troubled.Length > 0 || files.Length == 0
                 ? troubled
                 : [new Finding("certificates", Verdict.Ok, $"all {files.Length} are valid, and none expires soon")]);
     }
 
-    private static Finding? Judge(string file)
+    /// <summary>
+    /// False if no program checks the certificate's dates. Tokens are checked by the key alone, and only
+    /// other programs than Hive check the authority's dates. They find it beside the administrator's certificate.
+    /// </summary>
+    private static bool DoDatesCount(string file, CertificateFolder folder)
+    {
+        if (file == folder.CertificateFile(ClusterCertificates.ServiceAccounts)) return false;
+        return file != folder.AuthorityFile || folder.Has(ClusterCertificates.Admin);
+    }
+
+    private static Finding? Judge(string file, CertificateFolder folder)
     {
         string name = Path.GetFileName(file);
         try
         {
             using X509Certificate2 certificate = X509Certificate2.CreateFromPem(SystemFile.ReadText(file));
+            if (!DoDatesCount(file, folder)) return null;
             TimeSpan left = certificate.NotAfter.ToUniversalTime() - DateTime.UtcNow;
-            Vital vital = Vitals.OfCertificate(name, left, CertificateLife.Of(certificate));
+            TimeSpan life = CertificateLife.Of(certificate);
+            Vital vital = file == folder.AuthorityFile ? Vitals.OfAuthority(name, left, life) : Vitals.OfCertificate(name, left, life);
             return vital.Severity is null ? null : Finding.Of("certificates", vital);
         }
         catch (Exception unreadable) when (unreadable is CryptographicException or IOException or UnauthorizedAccessException)

@@ -37,9 +37,9 @@ internal static class InstalledKeys
         if (installed.Problem(Accounts) is null && Differ(given.KeyFile(Accounts), installed.KeyFile(Accounts))) return false;
         if (installed.AuthorityProblem() is not null) return true;
         // A renewed authority has another certificate, but the same key.
-        return given.HasAuthority && installed.HasAuthority
-            ? !Differ(given.AuthorityKeyFile, installed.AuthorityKeyFile)
-            : !Differ(given.AuthorityFile, installed.AuthorityFile);
+        if (given.HasAuthority && installed.HasAuthority) return !Differ(given.AuthorityKeyFile, installed.AuthorityKeyFile);
+        if (!File.Exists(given.AuthorityFile)) return true;
+        return AuthorityRenewal.AreOfOneAuthority(SystemFile.ReadText(given.AuthorityFile), SystemFile.ReadText(installed.AuthorityFile));
     }
 
     private static bool Differ(string given, string installed) =>

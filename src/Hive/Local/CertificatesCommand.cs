@@ -1,7 +1,9 @@
 using System.CommandLine;
+using System.Security.Cryptography.X509Certificates;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Platform.Certificates;
+using Hive.Terminal;
 
 namespace Hive.Local;
 
@@ -13,20 +15,49 @@ internal static class CertificatesCommand
 {
     public static Command Create()
     {
+        var renew = new Option<bool>("--renew-authority")
+        {
+            Description = "Sign the key of your own CA again, for ten years. Hive's own CA needs no command",
+        };
         var command = new Command("certs", "Create the certificates, the kubeconfig and the client profile for a cluster file")
         {
-            ClusterOption.File,
+            ClusterOption.File, renew,
         };
         command.SetAction((parsed, cancellation) => ErrorEdge.RunAsync(() =>
         {
             ClusterFile cluster = ClusterOption.Load(parsed.GetValue(ClusterOption.File) ?? "cluster.json");
             CertificateFolder folder = ClusterCertificates.Ensure(cluster, TimeProvider.System.GetUtcNow());
+            if (parsed.GetValue(renew)) RenewAuthority(folder);
             (string? kubeconfig, string profile) = ClusterCertificates.WriteClients(cluster, folder);
             Console.WriteLine($"certificates: {folder.Path}");
             if (kubeconfig is not null) Console.WriteLine($"kubeconfig:   {kubeconfig}");
             Console.WriteLine($"profile:      {profile}");
+            TellEndOfAuthority(folder, isRenewed: parsed.GetValue(renew));
             return Task.FromResult(0);
         }, cancellation));
         return command;
+    }
+
+    private static void RenewAuthority(CertificateFolder folder)
+    {
+        if (!folder.HasAuthority)
+        {
+            throw new UsageException($"{folder.AuthorityKeyFile} is missing. Run this command on a queen that has it");
+        }
+        ClusterCertificates.RenewAuthority(folder, TimeProvider.System.GetUtcNow());
+    }
+
+    private static void TellEndOfAuthority(CertificateFolder folder, bool isRenewed)
+    {
+        using X509Certificate2 authority = folder.LoadAuthority();
+        string end = $"the CA ends at {authority.NotAfter.ToUniversalTime():u}";
+        if (isRenewed)
+        {
+            ConsoleReporter.Instance.Say($"{end}. Make new kubeconfigs for other machines before its former end");
+        }
+        else if (!AuthorityRenewal.IsMadeByHive(authority))
+        {
+            ConsoleReporter.Instance.Warn($"{end}. It is your own, so Hive renews it only by `hive certs --renew-authority`");
+        }
     }
 }

@@ -38,9 +38,15 @@ public static class NodeCertificates
     }
 
     /// <summary>Requests the next certificate, authenticated by the current one.</summary>
+    /// <returns>That certificate, and the authority's present certificate as PEM.</returns>
     /// <exception cref="DroneStartException">The queens refuse the request or do not answer.</exception>
-    public static async Task<IssuedCertificate> RenewAsync(KubernetesClient client, string node, CancellationToken cancellation) =>
-        (await SignAsync(client, $"/hive/v1/drones/{node}/certificate", node, [], cancellation)).Certificate;
+    public static async Task<(IssuedCertificate Certificate, string Authority)> RenewAsync(
+        KubernetesClient client, string node, CancellationToken cancellation)
+    {
+        string path = $"/hive/v1/drones/{node}/certificate";
+        (IssuedCertificate certificate, JsonObject answer) = await SignAsync(client, path, node, [], cancellation);
+        return (certificate, (string?)answer["ca"] ?? "");
+    }
 
     private static async Task<(IssuedCertificate Certificate, JsonObject Answer)> SignAsync(
         KubernetesClient client, string path, string node, JsonObject body, CancellationToken cancellation)

@@ -25,7 +25,7 @@ internal sealed record JoinPlace(string Folder, string Name)
         if (!File.Exists(present.AuthorityFile) || (!present.HasAuthority && present.AuthorityProblem() is not null)) return;
         ClusterCertificates.CheckAuthority(present);
         using X509Certificate2 other = present.LoadAuthority();
-        if (other.RawDataMemory.Span.SequenceEqual(authority.RawDataMemory.Span)) return;
+        if (AuthorityRenewal.AreOfOneAuthority(other, authority)) return;
         throw new UsageException(
             $"{Folder} belongs to another cluster, whose keys would be lost: "
             + "remove that cluster from this machine with `hive uninstall --purge`, or choose another folder with --data");
