@@ -16,6 +16,12 @@ internal sealed class BusyDatabases(Rack rack) : IDisposable
 
     public string PathOf(string name) => Path.Combine(_home.FullName, name);
 
+    public async Task PushImageAsync()
+    {
+        (await Tool.RunAsync(Path.Combine(Tool.Repository, "examples", "shop", "make-images"), [PathOf("images"), "1"])).Must();
+        (await HiveAsync("image", "push", PathOf("images/shop-db.tar"))).Must();
+    }
+
     /// <param name="scale">That of pgbench. Each step is about 15 MB.</param>
     public async Task StartAsync(int scale)
     {
@@ -23,8 +29,6 @@ internal sealed class BusyDatabases(Rack rack) : IDisposable
         const string Tools = "mkdir $0; cp $1/databases $(ls -v /usr/lib/postgresql/*/bin/pgbench | tail -n 1) $0; "
             + "gcc -O1 -o $0/ledger $1/ledger.c; chmod -R a+rx $0";
         (await Tool.RunAsync("sh", ["-ec", Tools, PathOf("tools"), Sources])).Must();
-        (await Tool.RunAsync(Path.Combine(Tool.Repository, "examples", "shop", "make-images"), [PathOf("images"), "1"])).Must();
-        (await HiveAsync("image", "push", PathOf("images/shop-db.tar"))).Must();
         string claims = string.Concat(Claims.Select(name => $$"""
             apiVersion: v1
             kind: PersistentVolumeClaim

@@ -5,7 +5,7 @@ using Xunit;
 namespace Hive.EndToEnd.Copies;
 
 /// <summary>Copies databases that are being written, and lets them judge the copies.</summary>
-internal sealed class CopiesRun(RackOptions options, Action<string> say) : IAsyncDisposable
+internal sealed class CopiesRun(Rack rack, Action<string> say) : IDisposable
 {
     /// <summary>Defines a function that succeeds while a container of the machine is frozen.</summary>
     private const string IsFrozen = """
@@ -14,72 +14,63 @@ internal sealed class CopiesRun(RackOptions options, Action<string> say) : IAsyn
 
         """;
 
-    private readonly Rack _rack = new(options, say);
+    private readonly BusyDatabases _databases = new(rack);
+    private int _backups;
 
-    private BusyDatabases Databases => field ??= new BusyDatabases(_rack);
+    /// <summary>If true, the cluster already has the databases' image and a repository for backups.</summary>
+    public bool IsBesideShop { get; init; }
 
     /// <param name="volumesFolder">Takes the first machine's volumes in place of its small disk, if it is not null.</param>
-    public async Task StartAsync(int scale, string? volumesFolder, CancellationToken cancellation)
+    public async Task StartAsync(int scale, string? volumesFolder)
     {
-        await _rack.StartAsync(cancellation);
-        await Wait.UntilAsync(_rack.View.NodesProblemAsync, cancellation);
-        Machine first = Databases.Machine;
+        Machine first = _databases.Machine;
         if (volumesFolder is not null) Directory.CreateSymbolicLink(Path.Combine(first.Disk, first.Node, "claims"), volumesFolder);
-        await Databases.StartAsync(scale);
+        if (!IsBesideShop) await _databases.PushImageAsync();
+        await _databases.StartAsync(scale);
     }
 
     public async Task AllowLongPausesAsync() =>
-        (await _rack.KubectlAsync(null, "annotate", "--overwrite", "pvc", "data", "hive.io/copy-pause=5m")).Must();
+        (await rack.KubectlAsync(null, "annotate", "--overwrite", "pvc", "data", "hive.io/copy-pause=5m")).Must();
 
-    /// <summary>Returns the number of backups whose restored databases were sound, and had all rows.</summary>
-    public async Task<int> RestoreBackupsAsync(int rounds, CancellationToken cancellation)
+    /// <summary>The restored databases must be sound, and have all rows.</summary>
+    public async Task RestoreBackupAsync()
     {
-        await Databases.EnableBackupsAsync();
-        int sound = 0;
-        for (int round = 1; round <= rounds; round++)
-        {
-            cancellation.ThrowIfCancellationRequested();
-            long[] acknowledged = await Databases.CountAsync();
-            ToolResult backup = await Databases.HiveAsync("backup", "now");
-            string? problem = backup.ExitCode == 0 ? await Databases.JudgeRestoreAsync(round, acknowledged) : backup.All;
-            await Databases.AwaitWritesAsync();
-            string? entry = backup.All.Split('\n').FirstOrDefault(line => line.Contains("default/data: copied", StringComparison.Ordinal));
-            say($"backup {round}: {entry?.Trim()}: {problem ?? "sound"}");
-            if (problem is null) sound++;
-        }
-        return sound;
+        if (++_backups == 1 && !IsBesideShop) await _databases.EnableBackupsAsync();
+        long[] acknowledged = await _databases.CountAsync();
+        ToolResult backup = (await _databases.HiveAsync("backup", "now")).Must();
+        string? problem = await _databases.JudgeRestoreAsync(_backups, acknowledged);
+        await _databases.AwaitWritesAsync();
+        string? entry = backup.All.Split('\n').FirstOrDefault(line => line.Contains("default/data: copied", StringComparison.Ordinal));
+        say($"backup {_backups}: {entry?.Trim()}: {problem ?? "sound"}");
+        Assert.True(problem is null, $"the restored databases are not sound: {problem}");
     }
 
     public async Task TellPauseAsync()
     {
         ToolResult saved = (await SaveAsync()).Must();
-        say($"{new FileInfo(Databases.PathOf("data.tar")).Length >> 20} MiB: {saved.All.Trim().ReplaceLineEndings("; ")}");
+        say($"{new FileInfo(_databases.PathOf("data.tar")).Length >> 20} MiB: {saved.All.Trim().ReplaceLineEndings("; ")}");
     }
 
     /// <summary>The limit of the pause is longer than any wait here, so only the drone's death can end it.</summary>
     public async Task KillDroneDuringPauseAsync()
     {
         await AllowLongPausesAsync();
-        Machine machine = Databases.Machine;
-        for (int tries = 1; !await TryKillDroneAsync(machine); tries++) Assert.True(tries < 20, "no pause was caught");
-
+        Machine machine = _databases.Machine;
         string claims = Path.Combine(machine.Disk, machine.Node, "claims");
-        await Poll.UntilAsync(() => Directory.GetDirectories(claims).Length == 2, "the staged files are deleted");
-        await Poll.UntilAsync(async () => await _rack.View.GetAsync($"/hive/v1/nodes/{machine.Node}/volumes") is not null, "the drone");
-        await Databases.AwaitWritesAsync();
+        int volumes = Directory.GetDirectories(claims).Length;
+        for (int tries = 1; !await TryKillDroneAsync(machine); tries++) Assert.True(tries < 20, "no pause was caught");
+        await Poll.UntilAsync(() => Directory.GetDirectories(claims).Length == volumes, "the staged files are deleted");
+        await Poll.UntilAsync(async () => await rack.View.GetAsync($"/hive/v1/nodes/{machine.Node}/volumes") is not null, "the drone");
+        await _databases.AwaitWritesAsync();
         say("the pod went on after its drone was killed during a pause");
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        await _rack.DisposeAsync();
-        Databases.Dispose();
-    }
+    public void Dispose() => _databases.Dispose();
 
     private Task<ToolResult> SaveAsync()
     {
-        File.Delete(Databases.PathOf("data.tar"));
-        return Databases.HiveAsync("volume", "save", "data", Databases.PathOf("data.tar"));
+        File.Delete(_databases.PathOf("data.tar"));
+        return _databases.HiveAsync("volume", "save", "data", _databases.PathOf("data.tar"));
     }
 
     /// <summary>Returns false if the copy has ended before its pause was caught.</summary>

@@ -1,5 +1,4 @@
-using Hive.EndToEnd.Outages.Suite;
-using Hive.TestKit;
+using Hive.EndToEnd.Suites;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -9,15 +8,6 @@ namespace Hive.EndToEnd.Copies;
 public sealed class CopiesTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task Busy_databases_are_sound_after_a_restore_and_outlive_a_drone_that_dies_during_their_pause()
-    {
-        // On a busy test machine, a drone may be silent and a pause may last for longer than the defaults.
-        var options = new RackOptions(Runtime.Process, Tool.Hive, TestLogs.CreateFolder("copies"), ("nodeTimeout", "1m"));
-        await using var run = new CopiesRun(options, output.WriteLine);
-        await run.StartAsync(scale: 1, volumesFolder: null, CancellationToken.None);
-        await run.AllowLongPausesAsync();
-
-        Assert.Equal(1, await run.RestoreBackupsAsync(rounds: 1, CancellationToken.None));
-        await run.KillDroneDuringPauseAsync();
-    }
+    public async Task Busy_databases_are_sound_after_a_restore_and_outlive_a_drone_that_dies_during_their_pause() =>
+        Assert.Equal(2, await SuiteRun.MustPassAsync(new CopiesSuite(), "--rounds 1 --patient --shrink-minutes 0", output.WriteLine));
 }

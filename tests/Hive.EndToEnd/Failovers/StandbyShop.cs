@@ -43,6 +43,16 @@ internal sealed class StandbyShop(Owner owner, Visitor visitor, CancellationToke
         return [.. JsonNode.Parse(list.Must().Output)!.AsArray().OfType<JsonNode>()];
     }
 
+    /// <summary>Gives both of the shop's claims this class, unless they have it.</summary>
+    public async Task SetClassAsync(string kind)
+    {
+        foreach (string claim in (string[])[Orders, "invoices"])
+        {
+            string present = await KubectlAsync(null, "get", "pvc", claim, "-o", "jsonpath={.spec.storageClassName}");
+            if (present != kind) await HiveAsync("volume", "class", claim, kind);
+        }
+    }
+
     public Task<string> InDatabaseAsync(string script) => KubectlAsync(null, "exec", "deployment/db", "--", "sh", "-ec", script);
 
     public Task<JsonNode?> GetAsync(string resource) => owner.Rack.View.GetAsync($"/api/v1/namespaces/{Owner.Namespace}/{resource}");

@@ -3,13 +3,15 @@ using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.EndToEnd.Outages;
+using Hive.EndToEnd.Suites;
 using Hive.TestKit;
 using Xunit;
 
 namespace Hive.EndToEnd.Neighbours;
 
 /// <summary>The namespace <c>default</c>. Its pods must start and answer, and its policies must hold, in both address families.</summary>
-internal sealed class Neighbour(Site site, SiteCluster cluster)
+/// <param name="droneFolder">The folder of the first machine's drone.</param>
+internal sealed class Neighbour(ClusterAccess cluster, string droneFolder)
 {
     public const int NodePort = 30_080, BalancerPort = 7000, ExternalPort = 7001;
     private const string Namespace = "default";
@@ -23,6 +25,8 @@ internal sealed class Neighbour(Site site, SiteCluster cluster)
 
     public IEnumerable<string> Addresses => [.. _ofPod, .. _ofService];
 
+    private string Families => cluster.Site.IsDualStack ? "RequireDualStack" : "SingleStack";
+
     public async Task MoveInAsync()
     {
         (_web, _ofPod) = await StartPodAsync("web");
@@ -35,7 +39,7 @@ internal sealed class Neighbour(Site site, SiteCluster cluster)
         await CreateAsync(external);
         var backend = new { service = new { name = "web", port = new { number = 80 } } };
         await CreateAsync(EditorObjects.Object("networking.k8s.io/v1", "Ingress", Namespace, "web", new { defaultBackend = backend }));
-        await cluster.UntilAsync(() => FindWrongAnswer() is null, "the neighbour's Services");
+        await Poll.UntilAsync(() => FindWrongAnswer() is null, () => $"the neighbour's Services: {FindWrongAnswer()}");
     }
 
     /// <summary>Makes a pod, a Service and a policy. Once they work, the node has also applied all earlier objects.</summary>
@@ -64,11 +68,12 @@ internal sealed class Neighbour(Site site, SiteCluster cluster)
     /// <summary>Calls the first pod in every way. Returns null if it has given all answers.</summary>
     public string? FindWrongAnswer()
     {
+        string outside = cluster.Site.Place(Site.Client);
         (string From, string Address, int Port)[] calls =
         [
             .. _ofPod.Select(address => (_friend, address, SitePod.Port)),
             .. _ofService.Select(address => (_friend, address, 80)),
-            .. new[] { NodePort, BalancerPort, ExternalPort, 80 }.Select(port => (site.Place(Site.Client), Site.Address(1), port)),
+            .. new[] { NodePort, BalancerPort, ExternalPort, 80 }.Select(port => (outside, Site.Address(1), port)),
         ];
         foreach ((string from, string address, int port) in calls)
         {
@@ -86,9 +91,9 @@ internal sealed class Neighbour(Site site, SiteCluster cluster)
         return answer.Body!;
     }
 
-    private static JsonObject Service(string name, string app, string type, object port) => EditorObjects.Object(
+    private JsonObject Service(string name, string app, string type, object port) => EditorObjects.Object(
         "v1", "Service", Namespace, name,
-        new { type, ipFamilyPolicy = "RequireDualStack", selector = new { app }, ports = new[] { port } });
+        new { type, ipFamilyPolicy = Families, selector = new { app }, ports = new[] { port } });
 
     private static string[] AddressesOf(JsonNode service) => [.. service["spec"]!["clusterIPs"]!.AsArray().Select(one => $"{one}")];
 
@@ -103,7 +108,7 @@ internal sealed class Neighbour(Site site, SiteCluster cluster)
         await CreateAsync(EditorObjects.Pod(Namespace, name, Node));
         JsonNode pod =
             await cluster.Client.UntilAsync($"{ClusterApi.Core}/pods/{name}", ClusterApi.IsReady, "the neighbour's pod", patience);
-        string place = Path.Combine(cluster.Folder, Node, "process", "pods", $"{pod["metadata"]!["uid"]}", "network-0");
+        string place = Path.Combine(droneFolder, "process", "pods", $"{pod["metadata"]!["uid"]}", "network-0");
         return (place, [.. pod["status"]!["podIPs"]!.AsArray().Select(one => $"{one!["ip"]}")]);
     }
 }

@@ -1,17 +1,19 @@
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.EndToEnd.Outages;
+using Hive.EndToEnd.Suites;
 using Hive.TestKit;
 using Xunit;
 
 namespace Hive.EndToEnd.Neighbours;
 
-/// <summary>Lets an editor write seeded objects on one machine with both address families. The neighbour and the machine judge.</summary>
-internal sealed class NeighbourRun(Site site, SiteCluster cluster, TimeSpan patience) : IAsyncDisposable
+/// <summary>Lets an editor write seeded objects for the first machine. The neighbour and the machine judge.</summary>
+/// <param name="hivePorts">The ports of that machine's queen and drone.</param>
+internal sealed class NeighbourRun(ClusterAccess cluster, string droneFolder, int[] hivePorts, TimeSpan patience) : IAsyncDisposable
 {
     private static readonly string Node = SiteCluster.Drone(1);
-    private readonly Neighbour _neighbour = new(site, cluster);
-    private readonly MachinePrograms _machine = new(site);
+    private readonly Neighbour _neighbour = new(cluster, droneFolder);
+    private readonly MachinePrograms _machine = new(cluster.Site);
     private readonly List<string> _created = [];
 
     /// <summary>The objects that the API has accepted so far.</summary>
@@ -23,16 +25,21 @@ internal sealed class NeighbourRun(Site site, SiteCluster cluster, TimeSpan pati
         Node,
         [Site.Address(1), Site.Address(1), Site.Address(1), SiteCluster.Dns, "10.43.0.1", "10.42.0.1", .. _neighbour.Addresses],
         [
-            .. MachinePrograms.SshPorts, MachinePrograms.SourcePort, 16_400, 16_402, 16_403, 53, 80, 443, 10_053, SitePod.Port,
+            .. MachinePrograms.SshPorts, MachinePrograms.SourcePort, .. hivePorts, 53, 80, 443, 10_053, SitePod.Port,
             Neighbour.NodePort, Neighbour.BalancerPort, Neighbour.ExternalPort,
         ],
         ["editor.test", "*.editor.test"],
-        IsDualStack: true);
+        cluster.Site.IsDualStack);
+
+    public static NeighbourRun On(Site site, SiteCluster cluster, TimeSpan patience) =>
+        new(ClusterAccess.Of(site, cluster), Path.Combine(cluster.Folder, Node), [16_400, 16_402, 16_403], patience);
 
     public async Task StartAsync()
     {
         _machine.Start();
-        await cluster.KubectlAsync("create", "namespace", EditorObjects.Namespace);
+        var space = new JsonObject { ["metadata"] = new JsonObject { ["name"] = EditorObjects.Namespace } };
+        ApiAnswer created = await Client.CreateAsync("/api/v1/namespaces", space, CancellationToken.None);
+        Assert.True(created.Ok, created.Message);
         await Client.UntilNamespaceIsFilledAsync(EditorObjects.Namespace);
         await _neighbour.MoveInAsync();
         DateTimeOffset movedIn = DateTimeOffset.UtcNow;
@@ -60,9 +67,7 @@ internal sealed class NeighbourRun(Site site, SiteCluster cluster, TimeSpan pati
     public async Task CheckAlertAsync()
     {
         const int MostOfReceiver = 1 << 20;
-        string[] add =
-            ["alert", "add", "webhook", $"http://127.0.0.1:{MachinePrograms.AlertPort}/", "--profile", $"{cluster.Folder}/client.json"];
-        (await Tool.RunAsync("nsenter", [$"--net={site.Place(1)}", Tool.Hive, .. add])).Must();
+        (await cluster.HiveAsync("alert", "add", "webhook", $"http://127.0.0.1:{MachinePrograms.AlertPort}/")).Must();
         foreach (string name in new[] { "huge-1", "huge-2", "huge-3", "victim" })
         {
             JsonObject pod = EditorObjects.Pod(name == "victim" ? "default" : EditorObjects.Namespace, name, Node);

@@ -1,5 +1,6 @@
 using Hive.EndToEnd.Outages.Situations;
 using Hive.EndToEnd.Outages.Suite;
+using Hive.EndToEnd.Suites;
 using Hive.TestKit;
 using Xunit;
 using Xunit.Abstractions;
@@ -43,20 +44,22 @@ public sealed class SuiteTests(ITestOutputHelper output)
     [Fact]
     public void Printed_arguments_repeat_a_round()
     {
-        (Act[] Acts, string Repeat)[] rounds =
-        [
-            .. Invocation.Parse(["random", "--runtime", "docker"]).Rounds.Take(50),
-            .. Invocation.Parse(["pairs"]).Rounds.Take(50), .. Invocation.Parse(["table"]).Rounds,
-            .. Invocation.Parse(["all", "--machine", "leader", "--seconds", "600"]).Rounds,
-        ];
-
-        Assert.All(rounds, round => Assert.Equal(round.Acts, Invocation.Parse(round.Repeat.Split(' ')).Rounds.Single().Acts));
+        string[] plans = ["random --runtime docker", "pairs", "table", "table --role drone", "all --machine leader --seconds 600"];
+        foreach (SuiteCall call in plans.Select(ContractTests.Parse))
+        {
+            Assert.All(call.Rounds.Take(50), round =>
+            {
+                var repeat = SuiteCall.Parse(new OutageSuite(), call.WordsFor([round]));
+                Assert.Equal(OutageSuite.ActsOf(call, round), OutageSuite.ActsOf(repeat, repeat.Rounds.Single()));
+            });
+        }
     }
 
     [Fact]
     public void Random_rounds_use_every_situation_and_combine_only_those_that_allow_it()
     {
-        Act[][] rounds = [.. Enumerable.Range(1, 500).Select(round => Plan.Draw(seed: 1, round, Runtime.Docker))];
+        SuiteCall call = ContractTests.Parse("random --seed 1 --runtime docker");
+        Act[][] rounds = [.. call.Rounds.Take(500).Select(round => OutageSuite.ActsOf(call, round))];
 
         Assert.Empty(Situation.All.Except(rounds.SelectMany(acts => acts).Select(act => act.Situation)));
         Assert.Contains(rounds, acts => acts.Length == 3);
@@ -65,15 +68,16 @@ public sealed class SuiteTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData("--seconds 3", "name a situation")]
-    [InlineData("flood", "there is no situation \"flood\"")]
+    [InlineData("flood", "there is no step \"flood\"")]
     [InlineData("engine-killed", "needs --runtime docker or containerd")]
     [InlineData("all --seed 1", "--seed is not an option")]
     [InlineData("random --seconds 1", "--seconds is not an option")]
     [InlineData("node-gap --machine 4", "from 1 to 3")]
-    [InlineData("node-gap --seconds", "needs exactly one value")]
+    [InlineData("node-gap --machine 1 --role leader", "a role decides")]
+    [InlineData("node-gap --seconds", "Required argument missing")]
     [InlineData("node-gap --runtime podman", "there is no runtime")]
     public void Wrong_arguments_are_named(string arguments, string message) => Assert.Contains(
-        message, Assert.Throws<FormatException>(() => Invocation.Parse(arguments.Split(' '))).Message, StringComparison.Ordinal);
+        message, Assert.Throws<FormatException>(() => ContractTests.Parse(arguments)).Message, StringComparison.Ordinal);
 
     [Fact]
     public void Page_of_the_suite_lists_every_situation()

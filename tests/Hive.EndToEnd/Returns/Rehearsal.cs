@@ -62,7 +62,7 @@ internal static class Rehearsal
     {
         Site site = stage.Rack.Site;
         var address = System.Net.IPAddress.Parse(Site.Address(spare.Number));
-        await using var visitor = new Visitor(site, address, stage.Certificate, ReturnRun.VisitorPatience);
+        await using var visitor = new Visitor(site, address, stage.Certificate, Shop.ShopBed.LongPatience);
         async Task<string?> VisitAsync()
         {
             Assert.False(site.HasAddress(spare.Number, $"{stage.Address}"), "the restored cluster has taken the address of its original");

@@ -1,75 +1,48 @@
-using System.Security.Cryptography.X509Certificates;
-using Hive.EndToEnd.Failovers;
 using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Shop;
+using Hive.EndToEnd.Suites;
 
 namespace Hive.EndToEnd.Returns;
 
 /// <summary>Founds a cluster, lets two machines join, opens the shop, and runs steps.</summary>
-internal sealed class ReturnRun(RackOptions options, Action<string> say)
+internal sealed class ReturnRun(BedContext context)
+    : ShopBed(context, context.Call.RackOptions(context.Logs, NodeTimeout) with { DiskMebibytes = 1024 })
 {
-    /// <summary>These steps are about data. So a slow answer on a busy machine is no failure.</summary>
-    public static readonly TimeSpan VisitorPatience = TimeSpan.FromSeconds(15);
+    /// <summary>With this, a restored machine is back before a failover.</summary>
+    private const string NodeTimeout = "30s";
 
-    public int Passed { get; private set; }
+    /// <summary>The founder from before the joins.</summary>
+    private MachineSnapshot _founding = null!;
 
-    /// <summary>Takes each step that has passed from the queue. Throws at the first broken promise.</summary>
-    public async Task RunAsync(Queue<ReturnStep> steps, CancellationToken cancellation)
+    private Desk Desk => field ??= new Desk(Rack, Context.Say, Context.Cancellation);
+
+    private Stage Stage => field ??= new Stage(Shop, Desk, _founding, Address, Certificate);
+
+    private Judge Judge => field ??= new Judge(Stage, Context.Say);
+
+    public override async Task<Shortfall[]> PlayAsync(Round round)
     {
-        Needs.Installed("runc", "sqlite3", "/usr/lib/postgresql", "btrfs");
-        await using var rack = new Rack(options, say);
-        var desk = new Desk(rack, say, cancellation);
-        MachineSnapshot founding = await BuildClusterAsync(rack, desk);
+        var step = (ReturnStep)round.Moves.Single().Step;
+        await Shop.SettleAsync();
+        Context.Say($"the primary is {Shop.Primary.Node}, and the standby is {Shop.Standby.Node}");
+        Incident incident = await step.RunAsync(Stage);
+        await Judge.CheckAsync(incident);
+        if (incident.AfterwardsAsync is null) return [];
 
-        using var owner = new Owner(rack, say) { VolumeOptions = "{x-hive: {class: standby, size: 200m}}" };
-        System.Net.IPAddress address = await Shop.Steps.AddressMoves.SetUpAsync(owner);
-        using X509Certificate2 certificate = await owner.OpenShopAsync();
-        await using var visitor = new Visitor(rack.Site, address, certificate, VisitorPatience);
-        var stage = new Stage(new StandbyShop(owner, visitor, cancellation), desk, founding, address, certificate);
-        try
-        {
-            await PlayAsync(stage, steps);
-        }
-        catch (Exception failure) when (!cancellation.IsCancellationRequested)
-        {
-            say(failure.Message);
-            foreach (string command in (string[])["status", "why -A", "volume list", "get pods -A -o wide"])
-            {
-                say((await desk.TypeAsync(command)).All);
-            }
-            throw;
-        }
+        await incident.AfterwardsAsync();
+        await Judge.CheckAsync(new Incident(Period.Now));
+        return [];
     }
 
-    /// <summary>Returns a snapshot of the founder from before the joins.</summary>
-    private static async Task<MachineSnapshot> BuildClusterAsync(Rack rack, Desk desk)
+    protected override async Task StartClusterAsync()
     {
-        await rack.InstallFirstAsync();
-        Machine founder = rack.Machines[0];
-        await desk.UntilAsync(async () => await desk.GetAsync($"/api/v1/nodes/{founder.Node}") is null ? "the founder has no node" : null);
-        MachineSnapshot founding = await founder.TakeSnapshotAsync();
-        foreach (Machine machine in rack.Machines.Skip(1)) await Joins.AddMachineAsync(desk, machine, hasDrone: true);
-        await desk.UntilAsync(rack.View.NodesProblemAsync);
-        return founding;
+        await Rack.InstallFirstAsync();
+        Machine founder = Rack.Machines[0];
+        await Desk.UntilAsync(async () => await Desk.GetAsync($"/api/v1/nodes/{founder.Node}") is null ? "the founder has no node" : null);
+        _founding = await founder.TakeSnapshotAsync();
+        foreach (Machine machine in Rack.Machines.Skip(1)) await Joins.AddMachineAsync(Desk, machine, hasDrone: true);
+        await Desk.UntilAsync(Rack.View.NodesProblemAsync);
     }
 
-    private async Task PlayAsync(Stage stage, Queue<ReturnStep> steps)
-    {
-        var judge = new Judge(stage, say);
-        while (steps.TryPeek(out ReturnStep? step))
-        {
-            await stage.Shop.SettleAsync();
-            say($"== {step.Name}, with the primary {stage.Shop.Primary.Node} and the standby {stage.Shop.Standby.Node}");
-            Incident incident = await step.RunAsync(stage);
-            await judge.CheckAsync(incident);
-            if (incident.AfterwardsAsync is not null)
-            {
-                await incident.AfterwardsAsync();
-                await judge.CheckAsync(new Incident(Period.Now));
-            }
-            say($"passed: {step.Name}");
-            Passed++;
-            if (steps.Dequeue().IsLast) return;
-        }
-    }
+    protected override async Task<string> AskAsync(string command) => (await Desk.TypeAsync(command)).All;
 }

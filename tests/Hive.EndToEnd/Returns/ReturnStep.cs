@@ -1,8 +1,10 @@
+using Hive.EndToEnd.Suites;
+
 namespace Hive.EndToEnd.Returns;
 
 /// <summary>One way in which machines return from the past.</summary>
 /// <param name="RunAsync">Ends when the machines are back. The <see cref="Judge"/> then follows Hive's advice.</param>
-internal sealed record ReturnStep(string Name, Func<Stage, Task<Incident>> RunAsync)
+internal sealed record ReturnStep(string Name, Func<Stage, Task<Incident>> RunAsync) : Step(Name)
 {
     public static IReadOnlyList<ReturnStep> All { get; } =
     [
@@ -15,10 +17,7 @@ internal sealed record ReturnStep(string Name, Func<Stage, Task<Incident>> RunAs
         new("founder", Snapshots.RestoreFounderAsync),
         new("remove", GivenUp.RemoveAsync),
         new("recover", stage => GivenUp.RecoverAsync(stage, newQueens: 0)),
-        new("recover-and-join", stage => GivenUp.RecoverAsync(stage, newQueens: 2)) { IsLast = true },
-        new("rehearsal", Rehearsal.RunAsync) { IsLast = true },
+        new("recover-and-join", stage => GivenUp.RecoverAsync(stage, newQueens: 2)) { UsesUpCluster = true },
+        new("rehearsal", Rehearsal.RunAsync) { UsesUpCluster = true },
     ];
-
-    /// <summary>True if the next step needs a new cluster.</summary>
-    public bool IsLast { get; init; }
 }

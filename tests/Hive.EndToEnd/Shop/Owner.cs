@@ -75,6 +75,11 @@ internal sealed class Owner(Rack rack, Action<string> say) : IDisposable
 
     public Task<ToolResult> RestartAsync(string service) => TypeAsync("restart", $"deployment/{service}", "-n", Namespace, "--wait");
 
+    public async Task UncordonAllAsync()
+    {
+        foreach (Machine machine in rack.Machines) (await TypeAsync("node", "uncordon", machine.Node)).Must();
+    }
+
     public async Task<ToolResult> TypeAsync(params string[] words)
     {
         ToolResult result = await rack.HiveAsync(words, Tool.Timeout);

@@ -26,7 +26,7 @@ internal sealed class OwnerTimes(StandbyShop shop, FigureTable table)
         await rack.StartAsync(cancellation);
         await Wait.UntilAsync(rack.View.NodesProblemAsync, cancellation);
 
-        using var owner = new Owner(rack, Console.WriteLine) { VolumeOptions = "{x-hive: {class: standby, size: 200m}}" };
+        using var owner = new Owner(rack, Console.WriteLine) { VolumeOptions = ShopBed.StandbyVolumes };
         IPAddress address = await AddressMoves.SetUpAsync(owner);
         using X509Certificate2 certificate = await owner.OpenShopAsync();
 

@@ -14,6 +14,9 @@ internal sealed record Visit(int Order, TimeSpan At, bool Ok, string Text);
 internal sealed class Visitor : IAsyncDisposable
 {
     public const string Host = "shop.test";
+
+    /// <summary>This number of visits in a row reaches all web pods.</summary>
+    private const int Sample = 9;
     private const string Url = $"https://{Host}/cgi-bin/orders";
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(300);
 
@@ -45,6 +48,23 @@ internal sealed class Visitor : IAsyncDisposable
         await Poll.UntilAsync(() => Since(from) is var visits && (visits.Length >= count || visits.Any(visit => !visit.Ok)), "visits");
         return Since(from);
     }
+
+    /// <summary>Returns null if the next visits get this answer from all web pods.</summary>
+    public async Task<string?> FindWrongAnswerAsync(string expected)
+    {
+        Visit? wrong = (await NextAsync(Sample)).FirstOrDefault(visit => !visit.Ok || visit.Text != expected);
+        return wrong is null ? null : $"the visitor gets \"{wrong.Text}\" in place of \"{expected}\"";
+    }
+
+    /// <summary>Call this after a command has said that the shop serves.</summary>
+    public async Task MustBeServedAsync(string expected)
+    {
+        if (await FindWrongAnswerAsync(expected) is { } problem) Xunit.Assert.Fail($"after exit code 0, {problem}");
+    }
+
+    /// <summary>Includes the order that was under way at the start.</summary>
+    public IEnumerable<int> OrdersDuring((TimeSpan From, TimeSpan To) time) =>
+        Since(time.From).Where(visit => visit.At < time.To).SelectMany(visit => new[] { visit.Order - 1, visit.Order });
 
     /// <summary>The acknowledged orders that the shop no longer lists.</summary>
     public async Task<int[]> LostOrdersAsync()

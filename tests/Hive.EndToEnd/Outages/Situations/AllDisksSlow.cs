@@ -18,5 +18,6 @@ internal sealed class AllDisksSlow() : CommonDelay(
             if (!isNamed) return "`why` names no slow disk";
             return lasting.IsCompleted ? null : "the fault lasts";
         }, after: scene.Length);
+        await lasting;
     });
 }

@@ -127,9 +127,13 @@ public sealed class Machine : IAsyncDisposable
         }
     }
 
-    /// <summary>Runs a shell command on the machine, which must be on.</summary>
-    public async Task<ToolResult> RunAsync(string command) => await Tool.RunAsync(
-        "nsenter", ["--all", "--target", (await File.ReadAllTextAsync(Path.Combine(_folder, "init"))).Trim(), "sh", "-ec", command]);
+    /// <summary>Runs a shell command on the machine. It fails if the machine is off, because another process may have its id by then.</summary>
+    public async Task<ToolResult> RunAsync(string command)
+    {
+        if (_boot is null) return new ToolResult(1, "", $"machine {Number} is off");
+        string first = (await File.ReadAllTextAsync(Path.Combine(_folder, "init"))).Trim();
+        return await Tool.RunAsync("nsenter", ["--all", "--target", first, "sh", "-ec", command]);
+    }
 
     /// <summary>The services that have ended by themselves since the last call.</summary>
     public Harm[] TakeCrashes()

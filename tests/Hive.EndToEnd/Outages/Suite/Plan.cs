@@ -1,3 +1,7 @@
+using FsCheck;
+using FsCheck.Fluent;
+using Hive.EndToEnd.Suites;
+
 namespace Hive.EndToEnd.Outages.Suite;
 
 /// <summary>A situation in a round.</summary>
@@ -26,28 +30,31 @@ public static class Plan
     public const int Leader = 0;
     private const int MostActs = 3, LongestDelay = 15;
 
-    public static IEnumerable<Situation> Possible(Runtime runtime) =>
-        Situation.All.Where(situation => runtime != Runtime.Process || !situation.NeedsEngine);
-
     /// <summary>The faults of the table. The first is the one that the others are compared with.</summary>
-    public static IEnumerable<Situation> Faults => Situation.All.OfType<MachineFault>().OrderBy(fault => fault is not Situations.PowerOff);
+    internal static IEnumerable<OutageStep> Faults =>
+        OutageStep.All.Where(step => step.Situation is MachineFault).OrderBy(step => step.Situation is not Situations.PowerOff);
 
     /// <summary>One to three situations that overlap. A round does not depend on earlier ones, so it can be repeated alone.</summary>
     /// <param name="isPair">Takes exactly two of the <see cref="Faults"/>.</param>
-    public static Act[] Draw(int seed, int round, Runtime runtime, bool isPair = false)
+    internal static Round Draw(int seed, int round, Runtime runtime, bool isPair = false)
     {
-        // Generators with neighbouring seeds begin with similar numbers.
-        var random = new Random(BitConverter.ToInt32(System.Security.Cryptography.SHA256.HashData(
-            [.. BitConverter.GetBytes(seed), .. BitConverter.GetBytes(round)])));
-        Situation[] situations = [.. isPair ? Faults : Possible(runtime)];
-        random.Shuffle(situations);
-        int count = isPair ? 2 : situations[0].MayBeCombined ? random.Next(1, MostActs + 1) : 1;
-        Act Cast(Situation situation, int place) => new(situation, random.Next(Rack.Size + 1),
-            TimeSpan.FromSeconds(random.Next(1, (int)situation.UsualLength.TotalSeconds * 3 / 2 + 1)),
-            TimeSpan.FromSeconds(place == 0 ? 0 : random.Next(LongestDelay + 1)))
-        {
-            Parts = situation is MachineFault ? random.GetItems(Enum.GetValues<Parts>(), 1)[0] : Parts.Both,
-        };
-        return [.. situations.Where((situation, place) => place == 0 || situation.MayBeCombined).Take(count).Select(Cast)];
+        Gen<Round> rounds =
+            from steps in Gen.Shuffle(isPair ? Faults : OutageStep.All.Where(step => step.Fits(runtime)))
+            from count in isPair ? Gen.Constant(2) : Gen.Choose(1, steps[0].Situation.MayBeCombined ? MostActs : 1)
+            from drawn in Draws.Together(steps.Where((step, place) => place == 0 || step.Situation.MayBeCombined).Take(count))
+            select drawn;
+        return Draws.Sample(rounds, seed, round);
+    }
+
+    /// <summary>Draws the machine and the length of a situation, and its delay unless it is the first of its round.</summary>
+    internal static Act Cast(Situation situation, int seed, bool isFirst)
+    {
+        Gen<Act> acts =
+            from machine in Gen.Choose(Leader, Rack.Size)
+            from seconds in Gen.Choose(1, (int)situation.UsualLength.TotalSeconds * 3 / 2)
+            from delay in Gen.Choose(0, LongestDelay)
+            from parts in Gen.Elements(situation is MachineFault ? Enum.GetValues<Parts>() : [Parts.Both])
+            select new Act(situation, machine, TimeSpan.FromSeconds(seconds), TimeSpan.FromSeconds(isFirst ? 0 : delay)) { Parts = parts };
+        return Draws.Sample(acts, seed, 0);
     }
 }

@@ -1,4 +1,6 @@
 using System.Text.Json.Nodes;
+using Hive.Client.Connections;
+using Hive.Client.Kubernetes;
 using Hive.EndToEnd.World;
 using Hive.TestKit;
 
@@ -22,7 +24,7 @@ public sealed record RackOptions(Runtime Runtime, string Program, string Logs, p
 /// <summary>A cluster of three machines on a <see cref="Site"/>, each with a queen and a drone. Needs root.</summary>
 public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDisposable
 {
-    public const int Size = 3, ApiPort = 6443, EtcdPort = 2379, PeerPort = 2380;
+    public const int Size = 3, ApiPort = 6443, EtcdPort = 2379, PeerPort = 2380, DronePort = 10_250;
 
     /// <summary>The places of further machines, such as a copy of another.</summary>
     public const int Spare = Size + 1, SecondSpare = Size + 2;
@@ -33,6 +35,7 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
     private readonly List<Machine> _machines = [], _spares = [];
     private readonly List<Fault> _faults = [];
     private bool _hasStarted;
+    private int _begunFaults;
 
     /// <summary>The folder with the suite's scripts.</summary>
     public static string Files { get; } = Path.Combine(Tool.Repository, "tests", "Hive.EndToEnd", "Outages", "Suite");
@@ -48,9 +51,12 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
     /// <summary>The cluster file and the certificates, which the administrator has and each new machine gets.</summary>
     public string FirstFiles => Path.GetDirectoryName(Profile)!;
 
-    private string Image => Path.Combine(_folder, "image");
+    public string Profile => Path.Combine(_folder, "first", "client.json");
 
-    private string Profile => Path.Combine(_folder, "first", "client.json");
+    /// <summary>The number of troubles that have begun since the start.</summary>
+    public int BegunFaults => Volatile.Read(ref _begunFaults);
+
+    private string Image => Path.Combine(_folder, "image");
 
     /// <summary>Returns when the drones are starting.</summary>
     public async Task StartAsync(CancellationToken cancellation)
@@ -185,6 +191,11 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
         }
     }
 
+    /// <summary>The Kubernetes API with fail-over, from the site's client.</summary>
+    public KubernetesClient Connect() => new(new QueenPool(
+        [.. _machines.Select(machine => new Uri($"https://{Site.Address(machine.Number)}:{ApiPort}"))],
+        Probe.Handler(Path.Combine(FirstFiles, "pki", "admin"), Site.Place(Site.Client))));
+
     public Task<ToolResult> HiveAsync(params string[] arguments) => HiveAsync(arguments, Promises.Start);
 
     public Task<ToolResult> HiveAsync(string[] arguments, TimeSpan timeout) => Tool.RunAsync("nsenter",
@@ -221,8 +232,8 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
         {
             if (!_hasStarted) return;
             say($"machine {number}: {trouble}{(parts == Parts.Both ? "" : $" ({parts})")} {(during is null ? "begins" : "ends")}");
-            if (during is null) return;
-            lock (_faults) _faults.Add(new Fault(trouble, number, during.Value, parts));
+            if (during is null) Interlocked.Increment(ref _begunFaults);
+            else lock (_faults) _faults.Add(new Fault(trouble, number, during.Value, parts));
         });
         if (options.CanSlowSyncs) machine.Syncs = new SlowSyncs(Path.Combine(_folder, $"machine-{number}"));
         machines.Add(machine);
@@ -270,7 +281,7 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
         ["drones"] = ForEach(places, (number, address) => new JsonObject
         {
             ["name"] = SiteCluster.Drone(number),
-            ["listen"] = $"{address}:10250",
+            ["listen"] = $"{address}:{DronePort}",
             ["runtime"] = Engines.Choice(options.Runtime),
         }),
     };

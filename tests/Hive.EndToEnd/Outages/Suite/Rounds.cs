@@ -51,7 +51,7 @@ public sealed class Rounds(RackOptions options, Action<string> say) : IAsyncDisp
         await _rack.DisposeAsync();
     }
 
-    private async Task StartAsync(CancellationToken cancellation)
+    public async Task StartAsync(CancellationToken cancellation)
     {
         say($"starting {Rack.Size} machines with the runtime {Engines.Name(options.Runtime)}");
         await _rack.StartAsync(cancellation);
@@ -76,9 +76,10 @@ public sealed class Rounds(RackOptions options, Action<string> say) : IAsyncDisp
             await Task.Delay(act.Delay, cancellation);
             Machine leading = _rack.Machines[leader!.Value - 1];
             Machine hit = act.Machine == Plan.Leader ? leading : _rack.Machines[act.Machine - 1];
-            var scene = new Scene(_rack, Application, traffic, hit, leading, act.Length, acts.Count == 1, say, cancellation)
+            var scene = new Scene(_rack, hit, leading, act.Length, say, cancellation)
             {
                 Parts = act.Parts,
+                Observed = acts.Count == 1 ? (Application, traffic) : null,
             };
             await act.Situation.RunAsync(scene);
             return scene.Measurement;

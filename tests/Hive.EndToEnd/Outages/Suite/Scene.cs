@@ -3,11 +3,17 @@ namespace Hive.EndToEnd.Outages.Suite;
 /// <summary>What a <see cref="Situation"/> acts on.</summary>
 /// <param name="Machine">The machine that is hit, if the situation needs one.</param>
 /// <param name="Leader">The machine whose queen led when the round began.</param>
-/// <param name="IsAlone">False if other situations run at the same time.</param>
-public sealed record Scene(
-    Rack Rack, Application Application, Traffic Traffic, Machine Machine, Machine Leader, TimeSpan Length, bool IsAlone, Action<string> Say,
-    CancellationToken Cancellation)
+public sealed record Scene(Rack Rack, Machine Machine, Machine Leader, TimeSpan Length, Action<string> Say, CancellationToken Cancellation)
 {
+    /// <summary>The application and its requests. Null if other faults may run at the same time, because nothing is expected then.</summary>
+    public (Application Application, Traffic Traffic)? Observed { get; init; }
+
+    public bool IsAlone => Observed is not null;
+
+    public Application Application => Observed!.Value.Application;
+
+    public Traffic Traffic => Observed!.Value.Traffic;
+
     public Parts Parts { get; init; } = Parts.Both;
 
     /// <summary>Set by a <see cref="MachineFault"/> that runs alone.</summary>
@@ -44,7 +50,7 @@ public sealed record Scene(
         IsAlone ? Wait.UntilAsync(findProblem, Cancellation, after + Promises.Start * 2) : Task.CompletedTask;
 
     /// <summary>Expects that orders succeed at all machines.</summary>
-    public Task ExpectServingAsync() => ExpectAsync(Application.ServingProblemAsync);
+    public Task ExpectServingAsync() => ExpectAsync(() => Application.ServingProblemAsync());
 
     /// <summary>Expects that a condition of the machine's node is true, or that it is not.</summary>
     public Task ExpectConditionAsync(string type, bool isTrue) => ExpectAsync(async () =>

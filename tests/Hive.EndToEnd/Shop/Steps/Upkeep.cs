@@ -53,6 +53,15 @@ internal static class Upkeep
     public static Task CutPowerAsync(Owner owner, Machine machine) =>
         machine.SufferAsync(Trouble.PowerOff, () => UntilMissedAsync(owner, machine));
 
+    /// <summary>Removes what an interrupted step may have left, and ships a good version.</summary>
+    public static async Task TidyUpAsync(Owner owner)
+    {
+        (await owner.Rack.KubectlAsync(null, "delete", "namespace", Neighbours.EditorObjects.Namespace, "--ignore-not-found")).Must();
+        (await owner.Rack.KubectlAsync(null, "delete", "pod/chore", "-n", Owner.Namespace, "--ignore-not-found")).Must();
+        await SetStrategyAsync(owner, "Recreate");
+        await Shipping.GoodAsync(owner, tag: null);
+    }
+
     /// <summary>Waits until the node is not ready, and <c>why</c> names it.</summary>
     public static Task UntilMissedAsync(Owner owner, Machine machine) => Wait.UntilAsync(async () =>
     {

@@ -1,3 +1,5 @@
+using Hive.EndToEnd.Outages;
+using Hive.EndToEnd.Suites;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -14,7 +16,10 @@ public sealed class SeededChangeTests(ITestOutputHelper output)
         int[] seeds = [.. Harmful, .. Harmless];
         Pace pace = Pace.Patient with { Harmful = Harmful };
 
-        Trial[] trials = await Trials.RunAsync(seeds, seeds.Length, pace, output.WriteLine, CancellationToken.None);
+        await using Site site = await Site.StartAsync(machines: Trials.Machines);
+        ClusterAccess cluster = await Trials.StartClusterAsync(site);
+
+        Trial[] trials = await Trials.RunAsync(cluster, seeds, seeds.Length, pace, output.WriteLine, CancellationToken.None);
 
         Assert.All(trials, trial => Assert.True(trial.Misses.Count == 0, $"{trial}"));
         Assert.Equal(Harmful, trials.Where(trial => trial.Failure is not null).Select(trial => trial.Seed));

@@ -64,8 +64,7 @@ internal sealed partial class Trial(int seed, Application application, Oracle or
     public override string ToString() => $"seed {seed}: {Change} -> {Failure ?? "keeps working"}"
         + (Failure is not null && ReportedAfter is { } delay ? $", reported after {delay.TotalSeconds:0} s" : "")
         + (Causes is { Length: > 0 } ? $"\n   why: {Causes}" : "")
-        + string.Concat(Misses.Select(miss => $"\n   MISS {miss.Key}: {miss.Value}"))
-        + (Misses.Count > 0 ? $"\n   to repeat it: ./test troubles --changes 1 --seed {seed}{(pace.StartsBroken ? " --first" : "")}" : "");
+        + string.Concat(Misses.Select(miss => $"\n   MISS {miss.Key}: {miss.Value}"));
 
     private void Note(Miss miss, string text) => Misses.TryAdd(miss, text + string.Concat(_told.Select(one => $"\n      {one}")));
 

@@ -1,0 +1,48 @@
+using Hive.EndToEnd.Failovers;
+using Hive.EndToEnd.Outages.Suite;
+using Hive.EndToEnd.Shop;
+
+namespace Hive.EndToEnd.Suites;
+
+/// <summary>What may overlap a step in the mixed suite.</summary>
+internal enum Company
+{
+    /// <summary>Nothing. The step cannot be taken up again after an interruption, or a second fault could destroy data.</summary>
+    None,
+
+    /// <summary>Timed faults. The step types commands or waits for the cluster, so they may make it fail. Its healing then follows.</summary>
+    Faults,
+
+    /// <summary>Any step that takes company. This one is a timed fault: it expects nothing, and heals by itself.</summary>
+    Any,
+}
+
+/// <summary>What a step gets in the mixed suite.</summary>
+/// <param name="IsAlone">False if other steps overlap it.</param>
+internal sealed record Turn(StandbyShop Shop, int Seed, bool IsAlone, Action<string> Say, CancellationToken Cancellation)
+{
+    public Owner Owner => Shop.Owner;
+
+    public Rack Rack => Shop.Owner.Rack;
+}
+
+/// <summary>A step that also runs in the mixed suite, beside the shop on volumes with a standby.</summary>
+internal abstract record MixableStep(string Name) : Step(Name)
+{
+    public Company Company { get; init; } = Company.Faults;
+
+    /// <summary>False if each order of the visitor must succeed while the step runs alone.</summary>
+    public abstract bool MayFailOrders { get; }
+
+    /// <summary>True if the owner takes the database back in time.</summary>
+    public virtual bool UndoesOrders => false;
+
+    /// <summary>Causes the fault or types the commands, checks the result, and ends the fault.</summary>
+    public abstract Task MixAsync(Turn turn);
+
+    /// <summary>
+    /// Does what an owner does after other faults have made <see cref="MixAsync"/> fail at any point.
+    /// All faults have ended, and all nodes are ready. It must succeed.
+    /// </summary>
+    public abstract Task HealAsync(Turn turn);
+}

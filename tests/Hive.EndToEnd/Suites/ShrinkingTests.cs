@@ -1,0 +1,130 @@
+using FsCheck;
+using FsCheck.Fluent;
+using Xunit;
+
+namespace Hive.EndToEnd.Suites;
+
+/// <summary>The shrinker, and the run of a suite whose cluster is only a list of steps.</summary>
+public sealed class ShrinkingTests
+{
+    [Fact]
+    public void Failure_shrinks_to_exactly_the_moves_that_cause_it()
+    {
+        Gen<(Round[] Rounds, Move[] Causes)> failures =
+            from length in Gen.Choose(1, 40)
+            from sizes in Gen.Choose(1, 3).ArrayOf(length)
+            let rounds = sizes.Select((size, at) => new Round([.. Enumerable.Range(3 * at, size).Select(MoveOf)])).ToArray()
+            from earlier in Gen.Elements(rounds.SelectMany(round => round.Moves)).ArrayOf(2)
+            from last in Gen.Elements(rounds[^1].Moves)
+            select (rounds, earlier.Append(last).Distinct().OrderBy(move => move.Seed).ToArray());
+
+        Prop.ForAll(failures.ToArbitrary(), failure =>
+        {
+            (Round[] shortest, _) = Shrink(failure.Rounds, failure.Causes);
+
+            Assert.Equal(failure.Causes, shortest.SelectMany(round => round.Moves));
+        }).Check(Config.QuickThrowOnFailure.WithReplay(1, 3));
+    }
+
+    [Fact]
+    public void Failure_of_the_last_step_alone_takes_one_try()
+    {
+        Round[] rounds = [.. Enumerable.Range(1, 60).Select(seed => new Round(MoveOf(seed)))];
+
+        (Round[] shortest, int tries) = Shrink(rounds, rounds[^1].Moves);
+
+        Assert.Equal(("any@60", 1), (Round.Write(shortest), tries));
+    }
+
+    [Fact]
+    public void Failure_that_does_not_repeat_keeps_its_whole_sequence()
+    {
+        Round[] rounds = [new(MoveOf(1)), new(MoveOf(2), MoveOf(3))];
+
+        Assert.Equal(rounds, Shrink(rounds, [MoveOf(4)]).Shortest);
+    }
+
+    [Fact]
+    public async Task Run_prints_the_short_command_of_a_failure_and_goes_on_with_a_new_cluster()
+    {
+        SuiteRun run = await RunAsync("--steps rest,crack,rest,rest+load,load,rest --shrink-minutes 5");
+
+        Assert.Equal("./test suite plank --steps crack@2,load@5", Assert.Single(run.Failures).Command);
+        Assert.Equal(5, run.Passed);
+    }
+
+    [Fact]
+    public async Task Shortfall_fails_the_run_and_keeps_the_cluster()
+    {
+        SuiteRun run = await RunAsync("--steps crack,creak,load");
+
+        Assert.Equal(
+            ["./test suite plank --steps creak@2", "./test suite plank --steps crack@1,creak@2,load@3"],
+            run.Failures.Select(failure => failure.Command));
+    }
+
+    [Fact]
+    public async Task Step_that_uses_up_its_cluster_is_followed_by_a_new_one()
+    {
+        SuiteRun run = await RunAsync("--steps crack,burn,load");
+
+        Assert.Equal((3, 0), (run.Passed, run.Failures.Count));
+    }
+
+    private static Move MoveOf(int seed) => new(new PlankStep("any"), seed);
+
+    private static (Round[] Shortest, int Tries) Shrink(Round[] rounds, Move[] causes)
+    {
+        var shrinker = new Shrinker(rounds);
+        int tries = 0;
+        for (; shrinker.Candidate is { } candidate; tries++)
+        {
+            shrinker.Report(hasFailed: !causes.Except(candidate.SelectMany(round => round.Moves)).Any());
+        }
+        return (shrinker.Shortest, tries);
+    }
+
+    private static async Task<SuiteRun> RunAsync(string words)
+    {
+        var run = new SuiteRun(SuiteCall.Parse(new PlankSuite(), words.Split(' ')), "unused", _ => { }, CancellationToken.None);
+        await run.RunAsync();
+        return run;
+    }
+
+    private sealed record PlankStep(string Name) : Step(Name);
+
+    /// <summary>A whole suite. Its plank breaks if it gets a load after a crack.</summary>
+    private sealed class PlankSuite() : SeededSuite("plank", "")
+    {
+        public override IReadOnlyList<Step> Steps { get; } =
+        [
+            new PlankStep("rest"), new PlankStep("crack"), new PlankStep("load"), new PlankStep("creak"),
+            new PlankStep("burn") { UsesUpCluster = true },
+        ];
+
+        public override string[] Programs => [];
+
+        public override bool NeedsRoot => false;
+
+        public override string? FindConflict(Round round) => null;
+
+        public override TestBed CreateBed(BedContext context) => new Plank();
+    }
+
+    private sealed class Plank : TestBed
+    {
+        private bool _isCracked;
+
+        public override Task StartAsync() => Task.CompletedTask;
+
+        public override Task<Shortfall[]> PlayAsync(Round round)
+        {
+            _isCracked |= round.Moves.Any(move => move.Step.Name == "crack");
+            Assert.False(_isCracked && round.Moves.Any(move => move.Step.Name == "load"), "the plank breaks");
+            IEnumerable<Move> creaks = round.Moves.Where(move => move.Step.Name == "creak");
+            return Task.FromResult<Shortfall[]>([.. creaks.Select(move => new Shortfall(move, "the plank creaks"))]);
+        }
+
+        public override ValueTask DisposeAsync() => ValueTask.CompletedTask;
+    }
+}

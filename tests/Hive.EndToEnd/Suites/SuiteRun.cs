@@ -1,0 +1,123 @@
+using System.Globalization;
+using Hive.EndToEnd.Outages.Suite;
+using Xunit;
+
+namespace Hive.EndToEnd.Suites;
+
+/// <summary>
+/// Plays the rounds of one call. After a failure it shortens the sequence that led to it, and goes on with
+/// a new cluster. It ends if a cluster does not start.
+/// </summary>
+internal sealed class SuiteRun(SuiteCall call, string logs, Action<string> say, CancellationToken cancellation)
+{
+    private const int LongestTitle = 200;
+    private int _clusters;
+
+    /// <summary>The number of moves that have passed.</summary>
+    public int Passed { get; private set; }
+
+    /// <summary>Each failure, with the command that repeats it.</summary>
+    public List<(string Text, string Command)> Failures { get; } = [];
+
+    /// <summary>Runs a suite as a test. Returns the number of moves.</summary>
+    public static async Task<int> MustPassAsync(SeededSuite suite, string words, Action<string> say)
+    {
+        var call = SuiteCall.Parse(suite, words.Split(' '));
+        var run = new SuiteRun(call, TestLogs.CreateFolder(UniqueName.Next(suite.Name)), say, CancellationToken.None);
+        await run.RunAsync();
+        Assert.True(run.Failures.Count == 0, string.Join('\n', run.Failures.Select(one => $"{one.Text}\nto repeat it: {one.Command}")));
+        return run.Passed;
+    }
+
+    public async Task RunAsync()
+    {
+        if (call.Suite.NeedsRoot) Needs.Root();
+        if (call.Suite.Programs.Length > 0) Needs.Installed(call.Suite.Programs);
+
+        TimeSpan start = Period.Now;
+        using IEnumerator<Round> rounds = call.Rounds.TakeWhile(_ => Period.Now - start < call.Limit).GetEnumerator();
+        while (rounds.MoveNext())
+        {
+            (Round[] played, string? failure) = await PlayOnNewClusterAsync(call.Suite, rounds, Count);
+            if (failure is null) continue;
+            if (played.Length == 0)
+            {
+                Failures.Add(($"the cluster does not start: {failure}", call.CommandFor([rounds.Current])));
+                return;
+            }
+            say($"to repeat it: {call.CommandFor(played)}");
+            Failures.Add((failure, call.CommandFor(await ShrinkAsync(played))));
+        }
+    }
+
+    /// <summary>A time-out on a starved machine may be no fault of Hive, so it names the load.</summary>
+    private static string Explain(Exception failure) => failure switch
+    {
+        TimeoutException => $"{failure.Message}\n(load {File.ReadAllText("/proc/loadavg").Split(' ')[0]}, {Environment.ProcessorCount} CPUs)",
+        InvalidOperationException or Xunit.Sdk.XunitException => $"{failure.Message}\n{FirstOwnFrame(failure)}",
+        _ => $"{failure}",
+    };
+
+    private static string? FirstOwnFrame(Exception failure) =>
+        failure.StackTrace?.Split('\n').FirstOrDefault(frame => frame.Contains(" Hive.EndToEnd.", StringComparison.Ordinal));
+
+    private void Count(Round round, Shortfall[] shortfalls)
+    {
+        Passed += round.Moves.Length - shortfalls.Length;
+        Failures.AddRange(shortfalls.Select(one => (one.Text, call.CommandFor([new Round(one.Move)]))));
+    }
+
+    private async Task<Round[]> ShrinkAsync(Round[] failing)
+    {
+        var shrinker = new Shrinker(failing);
+        TimeSpan start = Period.Now;
+        while (shrinker.Candidate is { } candidate && Period.Now - start < call.ShrinkLimit)
+        {
+            say($"== shrinking: {Round.Write(candidate)}");
+            using IEnumerator<Round> rounds = candidate.AsEnumerable().GetEnumerator();
+            rounds.MoveNext();
+            // Another instance keeps these tries out of the suite's summary.
+            (Round[] played, string? failure) = await PlayOnNewClusterAsync(SeededSuite.Create(call.Suite.GetType()), rounds, (_, _) => { });
+            shrinker.Report(hasFailed: failure is not null && played.Length == candidate.Length);
+        }
+        return shrinker.Shortest;
+    }
+
+    /// <summary>Plays the current round and the next ones, until they end, one fails, or the cluster is used up.</summary>
+    /// <returns>The rounds that have begun, and the failure of the last one.</returns>
+    private async Task<(Round[] Played, string? Failure)> PlayOnNewClusterAsync(
+        SeededSuite suite, IEnumerator<Round> rounds, Action<Round, Shortfall[]> count)
+    {
+        string folder = Path.Combine(logs, string.Create(CultureInfo.InvariantCulture, $"cluster-{++_clusters}"));
+        await using TestBed bed = suite.CreateBed(new BedContext(call, folder, line => say($"   {line}"), cancellation));
+        List<Round> played = [];
+        try
+        {
+            await bed.StartAsync();
+            do
+            {
+                played.Add(rounds.Current);
+                count(rounds.Current, await PlayAsync(bed, rounds.Current, played.Count));
+            }
+            while (!rounds.Current.Moves.Any(move => move.Step.UsesUpCluster) && rounds.MoveNext());
+            await bed.FinishAsync();
+            return ([.. played], null);
+        }
+        catch (Exception failure) when (failure is not UnmetNeedException && !cancellation.IsCancellationRequested)
+        {
+            string text = Explain(failure);
+            say($"FAILED: {text}");
+            await bed.DescribeAsync();
+            return ([.. played], text);
+        }
+    }
+
+    private async Task<Shortfall[]> PlayAsync(TestBed bed, Round round, int number)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        say($"== cluster {_clusters}, round {number}: {string.Concat($"{round}".Take(LongestTitle))}");
+        Shortfall[] shortfalls = await bed.PlayAsync(round);
+        foreach (Shortfall shortfall in shortfalls) say($"FAILED: {shortfall.Text}");
+        return shortfalls;
+    }
+}
