@@ -24,6 +24,8 @@ public sealed class DroneJournal : IDisposable
     private readonly ILogger? _log;
     private SafeFileHandle _file;
     private long _length;
+
+    /// <summary>Zero until this process has compacted, because the file that it found may be mostly outdated entries.</summary>
     private long _compactedLength;
 
     /// <summary>When the last write failed. Null if the file contains all entries.</summary>
@@ -34,7 +36,7 @@ public sealed class DroneJournal : IDisposable
         _log = log;
         _path = path;
         _file = file;
-        _length = _compactedLength = length;
+        _length = length;
         State = state;
         Activity = new DiskActivity(Path.GetDirectoryName(path)!);
     }

@@ -91,6 +91,20 @@ public sealed class JournalTests
     }
 
     [Fact]
+    public void Journal_of_a_drone_that_restarts_often_is_compacted()
+    {
+        string directory = Directory.CreateTempSubdirectory("hive-journal-").FullName;
+        for (int start = 0; start < 20; start++)
+        {
+            using DroneJournal journal = DroneJournal.Open(directory, "boot-1");
+            journal.Append([.. Enumerable.Range(0, 500).Select(_ => new JournalEntry.Remembered(Pod.Uid, Record()))]);
+        }
+
+        Assert.InRange(new FileInfo(Path.Combine(directory, "drone.journal")).Length, 1, DroneJournal.CompactAbove);
+        Directory.Delete(directory, recursive: true);
+    }
+
+    [Fact]
     public void Monotonic_times_are_discarded_after_a_reboot()
     {
         var state = new JournalState();
