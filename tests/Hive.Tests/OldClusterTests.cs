@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Hive.Configuration;
-using Hive.EndToEnd.World;
 using Hive.Platform.Certificates;
+using Hive.TestKit;
 using Xunit;
 
 namespace Hive.Tests;
