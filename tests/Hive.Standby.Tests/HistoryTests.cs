@@ -48,11 +48,13 @@ public sealed class HistoryTests
         Assert.Null(watch.Complete(record));
     }
 
-    [Fact]
-    public void Snapshot_that_a_restored_primary_has_lost_is_no_undo_point()
+    [Theory]
+    [InlineData(9)]
+    [InlineData(2)]
+    public void Snapshot_that_a_restored_primary_has_lost_is_no_undo_point(int lostNumber)
     {
         var watch = new RolloutWatch();
-        watch.Reported(At(9));
+        watch.Reported(At(9) with { Number = lostNumber });
         watch.Read(10, Templates("old"), prepared: null);
         watch.Reported(At(2));
         watch.Read(11, Templates("old"), prepared: null);

@@ -45,9 +45,11 @@ public sealed class RolloutWatch
     public void Reported(SnapshotId? newest)
     {
         _reported = newest;
+        if (newest is null || _certain is null) return;
 
         // A primary that went back no longer has that snapshot.
-        if (newest is not null && _certain?.Order.CompareTo(newest.Order) > 0) _certain = null;
+        bool wentBack = _certain.Order.CompareTo(newest.Order) > 0 || _certain.IsRivalOf(newest);
+        if (wentBack) _certain = null;
     }
 
     /// <summary>Adds a missing undo point to the record, and removes a used preparation. Returns null for no change.</summary>
