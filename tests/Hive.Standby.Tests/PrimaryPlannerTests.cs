@@ -229,6 +229,15 @@ public sealed class PrimaryPlannerTests
     }
 
     [Fact]
+    public void Former_primary_without_its_image_is_asked_until_it_knows_that_it_has_no_role()
+    {
+        ReplicaReport empty = Copy() with { HasImage = false };
+
+        Assert.True(RestoreRules.IsHolder("c", empty with { Record = Well with { Primary = "c" } }));
+        Assert.False(RestoreRules.IsHolder("c", empty));
+    }
+
+    [Fact]
     public void Offer_of_a_former_primary_that_went_back_names_the_moment_of_its_setback()
     {
         var failover = new StandbyFailover("b", Well.Epoch, At(5), Now, new StandbySetback(At(2)));

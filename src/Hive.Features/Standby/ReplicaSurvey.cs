@@ -20,13 +20,13 @@ internal sealed class ReplicaSurvey(IStandbyDrones drones, TimeProvider time)
 
     public ReplicaReport? ReportOf(string node, string folder) => _known.GetValueOrDefault(node)?.Find(folder, _now);
 
-    /// <summary>The nodes whose last answer has shown an image of a volume, or the role of its standby.</summary>
+    /// <summary>The nodes whose last answer has shown an image of a volume, or a role for it.</summary>
     public IEnumerable<string> HoldersOf(string folder)
     {
         foreach ((string node, KnownReports known) in _known)
         {
             if (known.Answer?.Replicas.GetValueOrDefault(folder) is not { } report) continue;
-            if (report.HasImage || report.Record?.Standby == node) yield return node;
+            if (RestoreRules.IsHolder(node, report)) yield return node;
         }
     }
 

@@ -6,6 +6,14 @@ namespace Hive.Standby;
 /// </summary>
 public static class RestoreRules
 {
+    /// <summary>True if a node has an image of a volume, or still acts on a role that it remembers.</summary>
+    public static bool IsHolder(string node, ReplicaReport report)
+    {
+        bool isStandby = report.Record?.Standby == node;
+        bool isPrimary = report.Record is { IsEnded: false } record && record.Primary == node;
+        return report.HasImage || isStandby || isPrimary;
+    }
+
     /// <summary>
     /// Adds the nodes that have a copy which the record has forgotten. They are then asked like the
     /// others: a newer record of theirs holds, and writes that only they have are kept and named.
