@@ -1,6 +1,6 @@
 using System.Net.Sockets;
-using Hive.EndToEnd.World;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd;
@@ -38,30 +38,31 @@ public sealed class AddressFamilyTests
         """;
 
     [Theory]
-    [InlineData("10.42.0.0/16,fd42::/48", "10.43.0.0/16,fd43::/112", 2)]
-    [InlineData("fd42::/48", "fd43::/112", 1)]
-    public async Task Pods_services_names_and_policies_work_in_each_address_family(string podRange, string serviceRange, int families)
+    [InlineData(2)]
+    [InlineData(1)]
+    public async Task Pods_services_names_and_policies_work_in_each_address_family(int families)
     {
-        await using Machines machines = await Machines.StartAsync(3, podRange, serviceRange, queens: 1);
-        await machines.KubectlAsync(Objects, "apply", "-f", "-");
-        await machines.KubectlAsync(null, "rollout", "status", "daemonset/web", "--timeout=60s");
+        await using Site site = await Site.StartRoutedAsync(machines: 3, hasIPv4: families == 2, hasIPv6: true);
+        SiteCluster cluster = await site.StartClusterAtClientAsync(queens: 1, usesDocker: false);
+        await cluster.ApplyAsync(Objects);
+        await cluster.KubectlAsync("rollout", "status", "daemonset/web", "--timeout=60s");
         var pods = new List<(string Name, string[] Addresses, string Place)>();
-        foreach (string line in await LinesAsync(machines, "pods", "{.metadata.name} {.spec.nodeName} {.status.podIPs[*].ip}"))
+        foreach (string line in await LinesAsync(cluster, "pods", "{.metadata.name} {.spec.nodeName} {.status.podIPs[*].ip}"))
         {
             string[] words = line.Split(' ');
-            pods.Add((words[0], words[2..], await machines.NamespaceOfAsync(words[0], int.Parse(words[1][^1..]))));
+            pods.Add((words[0], words[2..], await cluster.PlaceOfPodAsync(words[0])));
         }
         Assert.Equal(3, pods.Count);
         Assert.All(pods, pod => Assert.Equal(families, pod.Addresses.Length));
-        Assert.All(await LinesAsync(machines, "nodes", "{.spec.podCIDRs[*]} {.status.addresses[?(@.type=='InternalIP')].address}"),
+        Assert.All(await LinesAsync(cluster, "nodes", "{.spec.podCIDRs[*]} {.status.addresses[?(@.type=='InternalIP')].address}"),
             node => Assert.Equal(2 * families, node.Split(' ').Length));
         string[] names = [.. pods.Select(pod => pod.Name)];
-        string[] services = (await machines.KubectlAsync(null, "get", "service", "web", "-o", "jsonpath={.spec.clusterIPs[*]}")).Split(' ');
-        string dns = await machines.KubectlAsync(null, "get", "service", "kube-dns", "-n", "kube-system", "-o",
+        string[] services = (await cluster.KubectlAsync("get", "service", "web", "-o", "jsonpath={.spec.clusterIPs[*]}")).Split(' ');
+        string dns = await cluster.KubectlAsync("get", "service", "kube-dns", "-n", "kube-system", "-o",
             "jsonpath={.spec.clusterIP}");
         Assert.Equal(families, services.Length);
 
-        foreach (string place in pods.Select(pod => pod.Place).Append(machines.Namespace(1)))
+        foreach (string place in pods.Select(pod => pod.Place).Append(site.Place(1)))
         {
             foreach (var (name, addresses, _) in pods)
             {
@@ -86,10 +87,10 @@ public sealed class AddressFamilyTests
         // From outside, through the node's own addresses.
         foreach (string node in families == 2 ? new[] { "10.217.0.2", "fd17::2" } : ["fd17::2"])
         {
-            Assert.Contains(Inside.Get(machines.Namespace(0), node, 30080), names);
+            Assert.Contains(Inside.Get(site.Place(0), node, 30080), names);
         }
 
-        await machines.KubectlAsync(PolicyFor(pods[0].Addresses), "apply", "-f", "-");
+        await cluster.ApplyAsync(PolicyFor(pods[0].Addresses));
         for (int i = 0; i < families; i++)
         {
             string target = pods[2].Addresses[i];
@@ -108,7 +109,7 @@ public sealed class AddressFamilyTests
           ingress: [{from: [{{string.Join(", ", addresses.Select(address => $"{{ipBlock: {{cidr: \"{address}/{(address.Contains(':') ? 128 : 32)}\"}}}}"))}}]}]
         """;
 
-    private static async Task<string[]> LinesAsync(Machines machines, string kind, string fields) =>
-        (await machines.KubectlAsync(null, "get", kind, "-o", $"jsonpath={{range .items[*]}}{fields}{{'\\n'}}{{end}}")).Split('\n',
+    private static async Task<string[]> LinesAsync(SiteCluster cluster, string kind, string fields) =>
+        (await cluster.KubectlAsync("get", kind, "-o", $"jsonpath={{range .items[*]}}{fields}{{'\\n'}}{{end}}")).Split('\n',
             StringSplitOptions.RemoveEmptyEntries);
 }

@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Etcd;
-using Hive.EndToEnd.World;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd;
@@ -42,8 +42,8 @@ public sealed class DisasterTests
     [Fact]
     public async Task Cluster_is_back_on_other_addresses_from_only_the_repository_and_its_password()
     {
-        await using ServiceMachines machines = await ServiceMachines.StartAsync(3);
-        (await machines.RunAsync(1, ServiceMachines.Hive, "install", "--address", machines.Address(1))).Must();
+        await using Rack machines = await Rack.StartEmptyAsync(3);
+        (await machines.RunAsync(1, Rack.Hive, "install", "--address", Site.Address(1))).Must();
         await JoinAsync(machines, first: 1);
         await machines.KubectlAsync(1, "wait", "--for=create", "node/drone-3", "--timeout=100s");
         await machines.KubectlAsync(1, "label", "node", "drone-3", "disk=large");
@@ -65,9 +65,10 @@ public sealed class DisasterTests
         await File.WriteAllTextAsync(machines.FileOf(4, Password), "open sesame\n");
         for (int machine = 1; machine <= 3; machine++) await machines.EraseAsync(machine);
 
-        Task<ToolResult> restore = machines.RunAsync(4, TimeSpan.FromMinutes(6), ServiceMachines.Hive, "backup", "restore", "cluster",
-            "--repository", Repository, "--password-file", Password, "--address", machines.Address(4));
-        await Poll.UntilAsync(() => restore.IsCompleted || machines.HasStarted(4, "hive-drone@drone-1.service"), "the first machine runs");
+        Task<ToolResult> restore = machines.RunAsync(4, TimeSpan.FromMinutes(6), Rack.Hive, "backup", "restore", "cluster",
+            "--repository", Repository, "--password-file", Password, "--address", Site.Address(4));
+        await Poll.UntilAsync(
+            () => restore.IsCompleted || machines.InvocationOf(4, "hive-drone@drone-1.service") is not null, "the first machine runs");
         if (restore.IsCompleted) Assert.Fail((await restore).All);
         // The unit is starting already, so this only waits until it is active.
         (await machines.RunAsync(4, "systemctl", "start", "hive-drone@drone-1")).Must();
@@ -75,7 +76,7 @@ public sealed class DisasterTests
         (await restore).Must();
 
         Assert.Equal("honey\nrows\n70:71\n", await InPodAsync(machines, 4, "echo $CODE; cat /data/table; stat -c %u:%g /data/table"));
-        Assert.Equal(machines.Address(6), await machines.KubectlAsync(4, "get", "pod", "db-0", "-o", "jsonpath={.status.hostIP}"));
+        Assert.Equal(Site.Address(6), await machines.KubectlAsync(4, "get", "pod", "db-0", "-o", "jsonpath={.status.hostIP}"));
     }
 
     private static async Task UntilBothAgesAreKnownAsync(ClientProfile profile)
@@ -93,18 +94,18 @@ public sealed class DisasterTests
     }
 
     /// <summary>The two machines after the first join as queens with drones.</summary>
-    private static async Task JoinAsync(ServiceMachines machines, int first)
+    private static async Task JoinAsync(Rack machines, int first)
     {
         for (int number = 2; number <= 3; number++)
         {
             string line = (await machines.RunAsync(first, "hive", "token", "create", "--queen")).Must().Output.Trim();
             (await machines.RunAsync(first + number - 1,
-                [ServiceMachines.Hive, .. line.Split(' ')[1..], "--name", $"queen-{number}", "--drone",
+                [Rack.Hive, .. line.Split(' ')[1..], "--name", $"queen-{number}", "--drone",
                     $"drone-{number}", "--install"])).Must();
         }
     }
 
-    private static async Task<string> InPodAsync(ServiceMachines machines, int machine, string line)
+    private static async Task<string> InPodAsync(Rack machines, int machine, string line)
     {
         await machines.KubectlAsync(machine, "wait", "--for=create", "pod/db-0", "--timeout=100s");
         await machines.KubectlAsync(machine, "wait", "--for=condition=Ready", "pod/db-0", "--timeout=100s");

@@ -1,6 +1,6 @@
 using System.Net;
-using Hive.EndToEnd.Outages;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd;

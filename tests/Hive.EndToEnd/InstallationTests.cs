@@ -4,6 +4,7 @@ using Hive.Client.Kubernetes;
 using Hive.EndToEnd.Manual;
 using Hive.EndToEnd.World;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd;
@@ -16,18 +17,18 @@ public sealed class InstallationTests(InstallationTests.Cluster cluster) : IClas
     /// <summary>The first block installs the cluster.</summary>
     private static readonly CodeBlock[] Steps = [.. Guide.Where(block => block.Mark == $"run by {nameof(InstallationTests)}")];
 
-    private readonly ServiceMachines _machines = cluster.Machines;
+    private readonly Rack _machines = cluster.Machines;
 
     /// <summary>Three machines, each with a queen and a drone.</summary>
     public sealed class Cluster : IAsyncLifetime
     {
-        public ServiceMachines Machines { get; private set; } = null!;
+        public Rack Machines { get; private set; } = null!;
 
         public async Task InitializeAsync()
         {
-            Machines = await ServiceMachines.StartAsync(3);
+            Machines = await Rack.StartEmptyAsync(3);
             // A refused attempt names the machine's address, and leaves nothing that blocks the next.
-            (await Machines.RunAsync(1, ServiceMachines.Hive, "install", "--address", "192.0.2.1")).MustFail(Machines.Address(1));
+            (await Machines.RunAsync(1, Rack.Hive, "install", "--address", "192.0.2.1")).MustFail(Site.Address(1));
             await new MachineSteps(Machines).RunAsync(Steps[0].Lines);
             await UntilWellAsync(Machines);
         }
@@ -45,8 +46,7 @@ public sealed class InstallationTests(InstallationTests.Cluster cluster) : IClas
         Needs.Installed("restic");
         string[] lines = [.. Steps.Skip(1).SelectMany(block => block.Lines)];
         Assert.Contains($"hive alert add ntfy {Topic}", lines);
-        // This process has the last address of the machines' network.
-        var address = new IPEndPoint(IPAddress.Parse(_machines.Address(254)), 0);
+        var address = new IPEndPoint(IPAddress.Parse(Site.TestAddress), 0);
         await using var ntfy = MockServer.Tcp(address, (socket, closing) => MockHttp.AnswerAsync(socket, "200 OK", "", closing));
         var reader = new MachineSteps(_machines);
         reader.Values[Topic] = $"http://{ntfy.Address}/topic";
@@ -59,7 +59,7 @@ public sealed class InstallationTests(InstallationTests.Cluster cluster) : IClas
 
         foreach (int machine in Enumerable.Range(1, 3))
         {
-            string route = $"www.example.com:443:{_machines.Address(machine)}";
+            string route = $"www.example.com:443:{Site.Address(machine)}";
             await UntilSiteHasItsCertificateAsync(machine);
             await reader.RunAsync([$"curl -fsS --cacert root.crt --resolve {route} https://www.example.com"]);
         }
@@ -87,7 +87,7 @@ public sealed class InstallationTests(InstallationTests.Cluster cluster) : IClas
         for (int machine = 1; machine <= 3; machine++)
         {
             string before = await ProcessOfAsync(machine);
-            (await _machines.RunAsync(machine, ServiceMachines.Hive, "install")).Must();
+            (await _machines.RunAsync(machine, Rack.Hive, "install")).Must();
             Assert.NotEqual(before, await ProcessOfAsync(machine));
         }
         await clients.MustAllHaveSucceededAsync();
@@ -138,7 +138,7 @@ public sealed class InstallationTests(InstallationTests.Cluster cluster) : IClas
     {
         await _machines.SwitchOnAsync(4);
         string line = (await _machines.RunAsync(1, "hive", "token", "create")).Must().Output.Trim();
-        (await _machines.RunAsync(4, [ServiceMachines.Hive, .. line.Split(' ')[1..], "--name", "drone-4", "--install"])).Must();
+        (await _machines.RunAsync(4, [Rack.Hive, .. line.Split(' ')[1..], "--name", "drone-4", "--install"])).Must();
         using KubernetesClient client = KubernetesClient.Connect(_machines.ProfileOf(3));
         await client.UntilAsync("/api/v1/nodes/drone-4", ClusterApi.IsReady, "the drone is Ready");
         Assert.Contains(" Ready", await _machines.KubectlAsync(1, "get", "node", "drone-4"), StringComparison.Ordinal);
@@ -148,7 +148,7 @@ public sealed class InstallationTests(InstallationTests.Cluster cluster) : IClas
 
         // The machine also sees the files of other tests. Its own are in the upper layer, where devices mark deletions.
         string[] search = ["etc", "usr", "var", "-iname", "*hive*", "-not", "-type", "c", "-not", "-path", "var/lib/hive"];
-        Assert.Equal("", (await Tool.RunAsync("find", search, folder: Path.GetFullPath(_machines.FileOf(4, "../upper")))).Must().Output);
+        Assert.Equal("", (await Tool.RunAsync("find", search, folder: _machines.MachineAt(4).Changes)).Must().Output);
         Assert.Equal("", (await _machines.RunAsync(4, "find", "/run", "-xdev", "-iname", "*hive*")).Output);
         Assert.Equal("", (await _machines.RunAsync(4, "ls", "-A", "/var/lib/hive")).Output);
         Assert.DoesNotContain("hive", (await _machines.RunAsync(4, "nft", "list", "tables")).Output, StringComparison.Ordinal);
@@ -157,7 +157,7 @@ public sealed class InstallationTests(InstallationTests.Cluster cluster) : IClas
             StringComparison.Ordinal);
     }
 
-    private static async Task UntilWellAsync(ServiceMachines machines)
+    private static async Task UntilWellAsync(Rack machines)
     {
         DateTimeOffset began = DateTimeOffset.UtcNow;
         using KubernetesClient client = KubernetesClient.Connect(machines.ProfileOf(3));
@@ -185,21 +185,21 @@ public sealed class InstallationTests(InstallationTests.Cluster cluster) : IClas
         SocketsHttpHandler handler = Probe.Handler();
         handler.SslOptions.RemoteCertificateValidationCallback =
             (_, shown, _, _) => shown is not null && shown.Issuer.Contains("Pebble", StringComparison.Ordinal);
-        return Probe.UntilAsync($"https://{_machines.Address(machine)}/", handler: handler, host: "www.example.com");
+        return Probe.UntilAsync($"https://{Site.Address(machine)}/", handler: handler, host: "www.example.com");
     }
 
     /// <summary>Puts pebble on the first machine in the place of Let's Encrypt, and points the guide's name at the second.</summary>
     private async Task UsePebbleAsync(MachineSteps reader)
     {
         Needs.Installed("pebble");
-        string address = _machines.Address(1);
+        string address = Site.Address(1);
         await File.WriteAllTextAsync(_machines.FileOf(1, "/root/pebble.json"), $$"""
             {"pebble": {"listenAddress": "{{address}}:14000", "managementListenAddress": "{{address}}:15000",
               "certificate": "/root/pebble.crt", "privateKey": "/root/pebble.key", "httpPort": 80, "tlsPort": 443} }
             """);
         await reader.RunAsync(
         [
-            .. Enumerable.Range(1, 3).Select(one => $"echo {_machines.Address(2)} www.example.com >> /etc/hosts # on machine {one}"),
+            .. Enumerable.Range(1, 3).Select(one => $"echo {Site.Address(2)} www.example.com >> /etc/hosts # on machine {one}"),
             "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout pebble.key -out pebble.crt"
                 + $" -subj /CN=pebble -addext subjectAltName=IP:{address}",
             "systemd-run --unit test-authority --setenv PEBBLE_VA_NOSLEEP=1 pebble -strict -config /root/pebble.json",

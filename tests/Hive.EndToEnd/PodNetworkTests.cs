@@ -1,6 +1,6 @@
 using System.Text;
-using Hive.EndToEnd.World;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd;
@@ -8,7 +8,7 @@ namespace Hive.EndToEnd;
 /// <summary>Pods on several machines whose container engines do not know each other.</summary>
 public sealed class PodNetworkTests
 {
-    private const int PodsOnEach = 2;
+    private const int Machines = 3, PodsOnEach = 2;
 
     /// <summary>Parallel calls. A call that a policy drops takes as long as all others together.</summary>
     private const int AtOnce = 12;
@@ -44,50 +44,51 @@ public sealed class PodNetworkTests
     [Trait(TestRun.Length, TestRun.Minutes)]
     public async Task Pods_and_services_stay_reachable_when_queens_and_a_drone_are_killed()
     {
-        await using Machines machines = await Machines.StartAsync(3);
-        await machines.KubectlAsync(Pods(machines.Count), "apply", "-f", "-");
-        await machines.KubectlAsync(Services, "apply", "-f", "-");
-        await machines.KubectlAsync(null, "wait", "--for=condition=Ready", "pods", "--all", "--timeout=100s");
+        await using Site site = await Site.StartRoutedAsync(Machines);
+        SiteCluster cluster = await site.StartClusterAtClientAsync(queens: 3, usesDocker: true);
+        await cluster.ApplyAsync(Pods(Machines));
+        await cluster.ApplyAsync(Services);
+        await cluster.KubectlAsync("wait", "--for=condition=Ready", "pods", "--all", "--timeout=100s");
         var pods = new List<(string Name, string Address, string Place)>();
-        foreach (string line in (await machines.KubectlAsync(null, "get", "pods", "-o",
+        foreach (string line in (await cluster.KubectlAsync("get", "pods", "-o",
             "jsonpath={range .items[*]}{.metadata.name} {.status.podIP} {.spec.nodeName}{'\\n'}{end}")).Split('\n',
                 StringSplitOptions.RemoveEmptyEntries))
         {
             string[] words = line.Split(' ');
-            pods.Add((words[0], words[1], await machines.NamespaceOfAsync(words[0], int.Parse(words[2][^1..]))));
+            pods.Add((words[0], words[1], await cluster.PlaceOfPodAsync(words[0])));
         }
         Assert.Equal(pods.Count, pods.Select(p => p.Address).Distinct().Count());
         Assert.Equal("", WrongAnswers(pods));
 
-        var names = new Names(await AddressOfAsync(machines, "shop"), await AddressOfAsync(machines, "bank"),
-            await AddressOfAsync(machines, "kube-dns", "kube-system"));
-        string[] places = [.. pods.Select(p => p.Place), .. Enumerable.Range(1, machines.Count).Select(machines.Namespace)];
+        var names = new Names(await AddressOfAsync(cluster, "shop"), await AddressOfAsync(cluster, "bank"),
+            await AddressOfAsync(cluster, "kube-dns", "kube-system"));
+        string[] places = [.. pods.Select(p => p.Place), .. Enumerable.Range(1, Machines).Select(site.Place)];
         // A pod is Ready in the API a moment before every node has heard of it.
-        await Poll.UntilAsync(() => WrongServices(machines, pods, places, names).Length == 0,
+        await Poll.UntilAsync(() => WrongServices(site, pods, places, names).Length == 0,
             "the Services answer everywhere");
 
         for (int queen = 1; queen <= 3; queen++)
         {
-            await machines.KillQueenAsync(queen);
-            Assert.Equal("", WrongAnswers(pods) + WrongServices(machines, pods, places, names));
-            await machines.RestartQueenAsync(queen);
+            await cluster.KillAsync($"queen-{queen}");
+            Assert.Equal("", WrongAnswers(pods) + WrongServices(site, pods, places, names));
+            await cluster.RestartAsync($"queen-{queen}");
         }
 
-        await machines.KillDroneAsync(1);
+        await cluster.KillAsync(SiteCluster.Drone(1));
         // The names of its machine's pods are answered by the drone itself.
-        string[] others = [.. places.Where(place => place != machines.Namespace(1) && pods.All(
+        string[] others = [.. places.Where(place => place != site.Place(1) && pods.All(
             p => p.Place != place || !p.Name.EndsWith("-1", StringComparison.Ordinal)))];
         // Its pods run on, and are no backends any more once the queens miss it.
-        Assert.Equal("", WrongAnswers(pods) + WrongServices(machines, pods, others, names, mayLack: "shop-1"));
-        await machines.RestartDroneAsync(1);
-        await Poll.UntilAsync(() => WrongServices(machines, pods, places, names).Length == 0,
+        Assert.Equal("", WrongAnswers(pods) + WrongServices(site, pods, others, names, mayLack: "shop-1"));
+        await cluster.RestartAsync(SiteCluster.Drone(1));
+        await Poll.UntilAsync(() => WrongServices(site, pods, places, names).Length == 0,
             "the Services answer everywhere again");
         Assert.Equal("", WrongAnswers(pods));
 
-        await machines.KubectlAsync(Policy, "apply", "-f", "-");
+        await cluster.ApplyAsync(Policy);
         await Poll.UntilAsync(() => WrongAnswers(pods, isBankClosed: true).Length == 0,
             "the policy holds on every machine");
-        await machines.KillQueenAsync(1);
+        await cluster.KillAsync(SiteCluster.Queen);
         Assert.Equal("", WrongAnswers(pods, isBankClosed: true));
     }
 
@@ -113,7 +114,7 @@ public sealed class PodNetworkTests
     }
 
     /// <summary>Asks from every pod and every machine for Services and names; tells each answer that is missing or wrong.</summary>
-    private static string WrongServices(Machines machines, List<(string Name, string Address, string Place)> pods,
+    private static string WrongServices(Site site, List<(string Name, string Address, string Place)> pods,
         IEnumerable<string> places, Names names, string mayLack = "")
     {
         var wrong = new StringBuilder();
@@ -144,7 +145,7 @@ public sealed class PodNetworkTests
         });
         foreach (string node in new[] { "10.217.0.2", "10.217.0.3", "10.217.1.2" })
         {
-            if (Inside.Get(machines.Namespace(0), node, 30081) is var answer && !IsOf("bank", answer))
+            if (Inside.Get(site.Place(0), node, 30081) is var answer && !IsOf("bank", answer))
             {
                 wrong.Append($"the port 30081 of {node}: {answer}\n");
             }
@@ -154,8 +155,8 @@ public sealed class PodNetworkTests
 
     private static bool IsOf(string app, string pod) => pod.StartsWith(app + "-", StringComparison.Ordinal);
 
-    private static async Task<string> AddressOfAsync(Machines machines, string service, string space = "default") =>
-        (await machines.KubectlAsync(null, "get", "service", service, "-n", space, "-o", "jsonpath={.spec.clusterIP}")).Trim();
+    private static async Task<string> AddressOfAsync(SiteCluster cluster, string service, string space = "default") =>
+        (await cluster.KubectlAsync("get", "service", service, "-n", space, "-o", "jsonpath={.spec.clusterIP}")).Trim();
 
     private static string Pods(int machines) => string.Join("---\n", Enumerable.Range(1, machines).SelectMany(machine => Enumerable.Range(0, PodsOnEach).Select(i =>
     {

@@ -1,4 +1,5 @@
 using Hive.EndToEnd.Systems;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.Peers;

@@ -33,7 +33,7 @@ public sealed class RaceRuleTests
         "Hive.TestKit/Clients/SteadyWriter.cs", "Hive.Releases/Upgrades/ConditionalWriters.cs", "Hive.Releases/Upgrades/ServiceScene.cs",
         "Hive.EndToEnd/Alerting/Churn.cs",
         // A longer pause between the costly questions of a wait.
-        "Hive.EndToEnd/Outages/Suite/Wait.cs", "Hive.EndToEnd/Troubles/TroubleTests.cs", "Hive.TestKit/Clients/ClusterApi.cs",
+        "Hive.TestKit/Racks/Wait.cs", "Hive.EndToEnd/Troubles/TroubleTests.cs", "Hive.TestKit/Clients/ClusterApi.cs",
         "Hive.Releases/Upgrades/Steps.cs", "Hive.Peers/Recorder.cs");
 
     [Fact]

@@ -2,6 +2,7 @@ using System.Formats.Tar;
 using System.Text.Json.Nodes;
 using Hive.EndToEnd.Systems;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Xunit;
 using Xunit.Abstractions;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
-using Hive.EndToEnd.Outages.Suite;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Copies;
 

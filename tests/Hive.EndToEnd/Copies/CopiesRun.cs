@@ -1,5 +1,5 @@
-using Hive.EndToEnd.Outages.Suite;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd.Copies;

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Shop;
 using Hive.EndToEnd.Suites;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Copies;
 

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -109,15 +110,15 @@ public sealed class PodEncryptionTests(ITestOutputHelper output)
     private async Task EachGuardHoldsAloneAsync(Sites sites, Wire wire)
     {
         string device = await sites.DeviceAsync(2);
-        Signals.Send(sites.Member(2).Id, Signal.Stop);
+        Signals.Send(sites.Cluster.ProcessOf("drone-2"), Signal.Stop);
         foreach (int daemon in await sites.DaemonsAsync(2)) Signals.Send(daemon, Signal.Kill);
         await sites.ShellAsync(2, $"nft flush ruleset; ip link delete {device} || true");
         await MustBeSilentAsync(wire, "only the routes guard");
-        Signals.Send(sites.Member(2).Id, Signal.Continue);
+        Signals.Send(sites.Cluster.ProcessOf("drone-2"), Signal.Continue);
         await ReachAsync(2, 1);
         await sites.Api.UntilSaysAsync($"{ClusterApi.Core}/events", "-encryption");
 
-        await Task.WhenAll(sites.KillAsync(0), sites.KillAsync(2));
+        await Task.WhenAll(sites.Cluster.KillAsync(SiteCluster.Queen), sites.Cluster.KillAsync("drone-2"));
         await ReachAsync(2, 1);
         await sites.ShellAsync(2, DeleteRules);
         await MustBeSilentAsync(wire, "only nftables guards");
@@ -125,9 +126,9 @@ public sealed class PodEncryptionTests(ITestOutputHelper output)
         // The kernel is as after a reboot, no queen answers, and the drone has lost its copy of the settings.
         await sites.ShellAsync(2, "grep -oE 'h(v|wg)[0-9a-f]+' /proc/self/net/dev | sort | xargs -n 1 ip link delete; "
             + $"ip route flush table all proto 72; nft flush ruleset; rm {sites.DataOf(2)}/settings.json");
-        sites.Start(2);
+        sites.Cluster.Start("drone-2");
         await ReachAsync(2, 1);
-        sites.Start(0);
+        sites.Cluster.Start(SiteCluster.Queen);
     }
 
     private async Task BlockedPathIsATroubleAsync(Sites sites, Wire wire)
@@ -171,7 +172,8 @@ public sealed class PodEncryptionTests(ITestOutputHelper output)
     {
         string file = Path.Combine(sites.DataOf(1), "network", "wireguard", "key"), device = await sites.DeviceAsync(1);
         Assert.Equal("600", await sites.ShellAsync(1, $"stat -c %a {file}"));
-        string search = $"find {Path.GetDirectoryName(sites.DataOf(1))} '{sites.Logs}' -xdev -type f -print0 | "
+        string logs = await sites.Cluster.KeepLogAsync();
+        string search = $"find {Path.GetDirectoryName(sites.DataOf(1))} '{logs}' -xdev -type f -print0 | "
             + $"xargs -0 grep -lsFf <(wg show {device} private-key) || true";
         Assert.Equal(file, await sites.ShellAsync(1, search));
     }
@@ -182,7 +184,7 @@ public sealed class PodEncryptionTests(ITestOutputHelper output)
         string range = _pods[4].Addresses[0][.._pods[4].Addresses[0].LastIndexOf('.')] + ".0/";
         int relay = Has(peers.Split('\n').Single(peer => Has(peer, range)), "10.217.0.1:") ? 1 : 2;
         int[] daemons = await sites.DaemonsAsync(relay);
-        Assert.True(await Signals.TerminateAsync(sites.Member(relay)));
+        Assert.True(await sites.Cluster.TerminateAsync($"drone-{relay}"));
         await MustBeCleanAsync(sites, relay, daemons);
         // The queen would say this only after the test's long nodeTimeout.
         JsonNode lost = JsonNode.Parse("""{"status": {"conditions": [{"type": "Ready", "status": "False"}]}}""")!;
@@ -193,7 +195,7 @@ public sealed class PodEncryptionTests(ITestOutputHelper output)
     /// <summary>The machine is outside the cluster meanwhile, so pods may call it in the clear.</summary>
     private async Task DeletedNodeLosesItsPeerAndReturnsAsync(Sites sites)
     {
-        int relay = sites.Member(1).HasExited ? 1 : 2;
+        int relay = sites.Cluster.IsRunning("drone-1") ? 2 : 1;
         JsonNode node = await sites.Api.UntilAsync($"{Nodes}/drone-{relay}", _ => true, "it exists");
         string key = $"{node["metadata"]!["annotations"]![Published]}".Split(' ')[0], device = await sites.DeviceAsync(3);
         Assert.Contains(key, await sites.PeersAsync(3, device));
@@ -201,7 +203,7 @@ public sealed class PodEncryptionTests(ITestOutputHelper output)
         await Poll.UntilAsync(async () => !(await sites.PeersAsync(3, device)).Contains(key), "the peer is removed");
         Assert.DoesNotContain($"10.217.0.{relay}:", await sites.ShellAsync(3, $"wg show {device} endpoints"), StringComparison.Ordinal);
         await sites.Api.DeleteAsync($"{ClusterApi.Core}/pods/{_pods[relay].Name}?gracePeriodSeconds=0", null, default);
-        sites.Start(relay);
+        sites.Cluster.Start($"drone-{relay}");
         _pods[relay] = await sites.PodAsync(relay);
         await ReachAsync(1, 2);
     }

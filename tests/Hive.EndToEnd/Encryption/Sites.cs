@@ -1,12 +1,11 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
-using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Network.Encryption;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Encryption;
 
@@ -19,34 +18,22 @@ internal sealed class Sites : IAsyncDisposable
 {
     public const int Client = 7;
     public const string Balancer = "10.217.0.100";
-    private const string Description = """
-        {"name": "sites", "data": ".", "podRange": "10.42.0.0/16,fd42::/48", "serviceRange": "10.43.0.0/16,fd43::/112",
-         "loadBalancerRange": "10.217.0.100-10.217.0.100",
-         "queens": [{"name": "queen", "peer": "10.217.0.10:2380", "etcd": "10.217.0.10:2379", "api": "10.217.0.10:6443"}],
-         "drones": [{"name": "drone-1", "listen": "10.217.0.1:10250", "runtime": "process"},
-                    {"name": "drone-2", "listen": "10.217.0.2:10250", "runtime": "process"}]}
-        """;
+    /// <summary>With this, the drones have their usual port.</summary>
+    private const int FirstPort = Rack.DronePort - 3;
     private static readonly string Sources = Path.Combine(Tool.Repository, "tests", "Hive.EndToEnd", "Encryption");
-    private readonly string _folder = Directory.CreateTempSubdirectory("hive-sites-").FullName;
-    private readonly Dictionary<int, Process> _members = [];
-    private readonly List<Task> _pumps = [];
+    private Site? _site;
+    private SiteCluster? _cluster;
 
-    public KubernetesClient Api { get; private set; } = null!;
+    public KubernetesClient Api => Cluster.Client;
 
-    public string Logs => TestLogs.CreateFolder(Prefix);
-
-    private string Prefix => Path.GetFileName(_folder);
-
-    private string ClusterFile => Path.Combine(_folder, "cluster.json");
+    public SiteCluster Cluster => _cluster ?? throw new InvalidOperationException("the cluster has not started");
 
     /// <summary>The only folder in the PATH of joined machines.</summary>
-    private string Programs => Path.Combine(_folder, "bin");
+    private string Programs => Path.Combine(Cluster.Folder, "bin");
 
-    public string Place(int machine) => $"/run/netns/{Prefix}{machine}";
+    public string Place(int machine) => _site!.Place(machine);
 
-    public Process Member(int machine) => _members[machine];
-
-    public string DataOf(int machine) => Path.Combine(_folder, machine > 2 ? $"joined-{machine}" : "", $"drone-{machine}");
+    public string DataOf(int machine) => Path.Combine(Cluster.Folder, machine > 2 ? $"joined-{machine}" : "", $"drone-{machine}");
 
     public static Socket SocketIn(string place, Func<Socket> create)
     {
@@ -64,45 +51,32 @@ internal sealed class Sites : IAsyncDisposable
 
     public async Task StartAsync()
     {
-        (await Tool.RunAsync("bash", [Path.Combine(Sources, "sites"), Prefix])).Must();
-        await File.WriteAllTextAsync(ClusterFile, Description);
-        (await Tool.RunAsync(Tool.Hive, ["certs", "--cluster", ClusterFile])).Must();
-        Start(0);
-        Api = new(new QueenPool([new Uri("https://10.217.0.10:6443")], Probe.Handler(Path.Combine(_folder, "pki", "admin"), Place(0))));
-        await Api.SetNodeTimeoutAsync(ClusterApi.LongNodeTimeout);
-        Start(1);
-        Start(2);
-        await Api.UntilNodesAreReadyAsync(2);
+        _site = await Site.StartByScriptAsync(Path.Combine(Sources, "sites"), machines: Client);
+        _cluster = await _site.StartClusterAsync(new SiteClusterOptions(["10.217.0.1", "10.217.0.2"])
+        {
+            QueensAtClient = "10.217.0.10",
+            FirstPort = FirstPort,
+            LoadBalancerRange = $"{Balancer}-{Balancer}",
+        });
         await HiveAsync("apply", "-f", Path.Combine(Sources, "workload.yaml"));
     }
-
-    public void Start(int machine) => Run(machine, machine == 0
-        ? [Tool.Hive, "queen", "--cluster", ClusterFile, "--name", "queen"]
-        : [Tool.Hive, "drone", "--cluster", ClusterFile, "--name", $"drone-{machine}", "--remove-pods-at-exit"]);
 
     /// <summary>The machines lack wireguard-go until <see cref="InstallAsync"/> adds it.</summary>
     public async Task JoinAsync(params int[] machines)
     {
         await InstallAsync("nft env setsid");
         string line = (await HiveAsync("token", "create")).Split('\n').First(one => one.StartsWith("hive join", StringComparison.Ordinal));
+        string[] join = line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1..];
         foreach (int machine in machines)
         {
-            Run(machine, ["env", $"PATH={Programs}", Tool.Hive, .. line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1..],
+            Cluster.Start(SiteCluster.Drone(machine), ["env", $"PATH={Programs}", Tool.Hive, .. join,
                 "--name", $"drone-{machine}", "--runtime", "process", "--data", Path.GetDirectoryName(DataOf(machine))!]);
         }
     }
 
     public Task InstallAsync(string programs) => ShellAsync(0, $"mkdir -p {Programs}; ln -s $(command -v {programs}) {Programs}");
 
-    public Task KillAsync(int machine)
-    {
-        _members[machine].Kill();
-        return _members[machine].WaitForExitAsync();
-    }
-
-    public async Task<string> HiveAsync(params string[] words) =>
-        (await Tool.RunAsync("nsenter", [$"--net={Place(0)}", Tool.Hive, "--profile", Path.Combine(_folder, "client.json"), .. words]))
-            .Must().Output;
+    public async Task<string> HiveAsync(params string[] words) => (await Cluster.HiveAsync(words)).Must().Output;
 
     public async Task<string> ShellAsync(int machine, string script) =>
         (await Tool.RunAsync("nsenter", [$"--net={Place(machine)}", "bash", "-ec", script])).Must().Output.Trim();
@@ -138,29 +112,21 @@ internal sealed class Sites : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        Api?.Dispose();
-        foreach (int machine in _members.Keys)
+        if (_site is null) return;
+        await using Site site = _site;
+        if (_cluster is null) return;
+
+        string logs = await _cluster.KeepLogAsync();
+        int[] machines = [.. Enumerable.Range(0, Client + 1)];
+        foreach (int machine in machines)
         {
-            await ShellAsync(machine,
-                $"(ip rule; ip route show table all; nft list ruleset; wg) >'{Logs}/network-{machine}.txt' 2>&1 || true");
+            const string State = "ip rule; ip route show table all; nft list ruleset; wg";
+            await ShellAsync(machine, $"({State}) >'{logs}/network-{machine}.txt' 2>&1 || true");
         }
-        string[] killed = await Signals.TerminateAllAsync(_members.Select(one => ($"machine-{one.Key}", one.Value)));
-        await Task.WhenAll(_pumps);
-        foreach (int machine in Enumerable.Range(0, Client + 1).Where(machine => File.Exists(Place(machine))))
+        await _cluster.DisposeAsync();
+        foreach (int machine in machines)
         {
             foreach (int daemon in await DaemonsAsync(machine)) Signals.Send(daemon, Signal.Terminate);
-            await Tool.RunAsync("ip", ["netns", "del", $"{Prefix}{machine}"]);
         }
-        IEnumerable<string> mounts = (await File.ReadAllLinesAsync("/proc/self/mounts")).Select(line => line.Split(' ')[1])
-            .Where(at => at.StartsWith(_folder, StringComparison.Ordinal)).OrderDescending(StringComparer.Ordinal);
-        foreach (string mount in mounts) await Tool.RunAsync("umount", ["-l", mount]);
-        Directory.Delete(_folder, recursive: true);
-        LateFailures.ReportKilled(killed, Logs);
-    }
-
-    private void Run(int machine, string[] command)
-    {
-        _members[machine] = Tool.Start("nsenter", [$"--net={Place(machine)}", .. command]);
-        _pumps.Add(Tool.KeepOutputAsync(_members[machine], Logs, $"machine-{machine}"));
     }
 }

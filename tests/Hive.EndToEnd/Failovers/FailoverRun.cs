@@ -1,13 +1,14 @@
-using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Shop;
 using Hive.EndToEnd.Suites;
+using Hive.TestKit.Racks;
 using Xunit;
 using StandbyRecord = Hive.Objects.StandbyRecord;
 
 namespace Hive.EndToEnd.Failovers;
 
 /// <summary>Runs steps on one cluster. A step that is only too slow counts as failed, and the cluster stays in use.</summary>
-internal sealed class FailoverRun(BedContext context) : ShopBed(context, context.Call.RackOptions(context.Logs) with { DiskMebibytes = 1024 })
+internal sealed class FailoverRun(BedContext context)
+    : ShopBed(context, context.Call.RackOptions(context.Logs) with { DiskMebibytes = 1024 })
 {
     protected override TimeSpan VisitorPatience => Context.Call.IsPatient ? LongPatience : Caller.Timeout;
 

@@ -1,5 +1,5 @@
-using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Suites;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Failovers;
 

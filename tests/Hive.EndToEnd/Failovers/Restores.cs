@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
-using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Shop.Steps;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd.Failovers;

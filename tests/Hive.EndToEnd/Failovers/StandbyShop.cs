@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
-using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Shop;
 using Hive.Objects.Contracts;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using StandbyRecord = Hive.Objects.StandbyRecord;
 
 namespace Hive.EndToEnd.Failovers;

@@ -6,7 +6,7 @@ namespace Hive.EndToEnd.Failovers;
 
 internal sealed class StandbySuite() : SeededSuite("standby", "the shop on volumes with a standby, under faults and moves")
 {
-    private static readonly Option<int?> Count = SuiteOptions.Number("--count", "the number of seeded steps: 50, unless there are --minutes");
+    private static readonly Option<int?> Count = SuiteOptions.Number("--count", "the number of steps: 50, unless there are --minutes");
 
     public override IReadOnlyList<Step> Steps => FailoverStep.All;
 
@@ -18,7 +18,8 @@ internal sealed class StandbySuite() : SeededSuite("standby", "the shop on volum
 
     public override double? UsualMinutes(SuiteCall call) => null;
 
-    public override IEnumerable<Round> Plan(SuiteCall call) => base.Plan(call).Take(call.Get(Count) ?? (call.HasMinutes ? int.MaxValue : 50));
+    public override IEnumerable<Round> Plan(SuiteCall call) =>
+        base.Plan(call).Take(call.Get(Count) ?? (call.HasMinutes ? int.MaxValue : 50));
 
     public override TestBed CreateBed(BedContext context) => new FailoverRun(context);
 }

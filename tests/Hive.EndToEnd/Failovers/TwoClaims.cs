@@ -1,7 +1,7 @@
 using System.Globalization;
-using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Shop.Steps;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd.Failovers;

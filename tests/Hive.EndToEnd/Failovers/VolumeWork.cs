@@ -1,6 +1,6 @@
-using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Shop.Steps;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd.Failovers;

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
-using Hive.EndToEnd.Outages.Suite;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd.Fates;

@@ -1,6 +1,5 @@
-using Hive.EndToEnd.Outages;
-using Hive.EndToEnd.Outages.Suite;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Fates;
 

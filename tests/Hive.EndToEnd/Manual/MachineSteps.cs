@@ -1,18 +1,18 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Hive.EndToEnd.World;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Manual;
 
 /// <summary>Types the commands of a page on machines. A line runs on the first one, unless its comment names another.</summary>
-internal sealed partial class MachineSteps(ServiceMachines machines)
+internal sealed partial class MachineSteps(Rack machines)
 {
     /// <summary>What a reader writes in place of the page's examples.</summary>
     public Dictionary<string, string> Values { get; } = new(StringComparer.Ordinal)
     {
-        ["./hive"] = ServiceMachines.Hive,
-        ["10.0.0.1"] = machines.Address(1),
+        ["./hive"] = Rack.Hive,
+        ["10.0.0.1"] = Site.Address(1),
     };
 
     /// <summary>Runs each line in root's home folder. All must succeed.</summary>

@@ -2,9 +2,9 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
-using Hive.EndToEnd.Outages;
 using Hive.EndToEnd.Suites;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd.Neighbours;

@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
-using Hive.EndToEnd.Outages;
 using Hive.EndToEnd.Suites;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd.Neighbours;

@@ -1,4 +1,4 @@
-using Hive.EndToEnd.Outages;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd.Neighbours;

@@ -1,3 +1,4 @@
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd.Outages;

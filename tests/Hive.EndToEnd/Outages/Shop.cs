@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd.Outages;

@@ -2,6 +2,7 @@ using Hive.EndToEnd.Outages.Situations;
 using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Suites;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -82,7 +83,7 @@ public sealed class SuiteTests(ITestOutputHelper output)
     [Fact]
     public void Page_of_the_suite_lists_every_situation()
     {
-        string page = File.ReadAllText(Path.Combine(Rack.Files, "..", "README.md"));
+        string page = File.ReadAllText(Path.Combine(Tool.Repository, "tests", "Hive.EndToEnd", "Outages", "README.md"));
 
         Assert.All(Situation.All, situation => Assert.Contains($"| `{situation.Name}` |", page, StringComparison.Ordinal));
     }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd.Outages;

@@ -2,6 +2,7 @@ using System.Net;
 using System.Runtime.InteropServices;
 using System.Text;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Microsoft.Win32.SafeHandles;
 
 namespace Hive.EndToEnd.Outages;

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
-using Hive.EndToEnd.Outages.Suite;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Returns;
 

@@ -1,6 +1,6 @@
-using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Shop.Steps;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Returns;
 
@@ -76,7 +76,7 @@ internal static class GivenUp
             {
                 string own = line
                     .Replace("queen-2", $"queen-{machine.Number}", StringComparison.Ordinal)
-                    .Replace("10.0.0.2", Outages.Site.Address(machine.Number), StringComparison.Ordinal);
+                    .Replace("10.0.0.2", Site.Address(machine.Number), StringComparison.Ordinal);
                 (await stage.Desk.RunAsync(machine, own)).Must();
             }
             await stage.Desk.UntilAsync(() => stage.Rack.View.VoterProblemAsync(machine.Number));

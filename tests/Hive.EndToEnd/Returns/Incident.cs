@@ -1,4 +1,4 @@
-using Hive.EndToEnd.Outages.Suite;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Returns;
 

@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
-using Hive.EndToEnd.Outages.Suite;
-using Hive.EndToEnd.World;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd.Returns;
@@ -21,7 +20,7 @@ internal static partial class Joins
         string printed = (await desk.TypeAsync($"token create {kind}")).Must().All;
         Match line = JoinLine().Match(printed);
         Assert.True(line.Success, printed);
-        (await desk.RunAsync(machine, $"{ServiceMachines.Hive} {line.Value} {options} --install")).Must();
+        (await desk.RunAsync(machine, $"{Rack.Hive} {line.Value} {options} --install")).Must();
     }
 
     [GeneratedRegex(@"join \S+ .*--authority \S+")]

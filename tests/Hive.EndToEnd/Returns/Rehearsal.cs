@@ -1,9 +1,7 @@
 using System.Text.Json.Nodes;
-using Hive.EndToEnd.Outages;
-using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Shop;
-using Hive.EndToEnd.World;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd.Returns;
@@ -51,7 +49,7 @@ internal static class Rehearsal
         string moves = string.Join(' ', nodes.Distinct().Select(node => $"--node {node}=drone-1"));
         string source = $"--repository {Rack.BackupShare} --password-file password";
         string restore = $"backup restore cluster {source} --address {Site.Address(spare.Number)} --without-backups {moves}";
-        (await stage.Desk.RunAsync(spare, $"{ServiceMachines.Hive} {restore}")).Must();
+        (await stage.Desk.RunAsync(spare, $"{Rack.Hive} {restore}")).Must();
         return spare;
     }
 

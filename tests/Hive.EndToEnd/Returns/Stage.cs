@@ -1,8 +1,8 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Hive.EndToEnd.Failovers;
-using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Shop;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Returns;
 

@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Hive.EndToEnd.Outages.Suite;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Returns;
 

@@ -4,6 +4,7 @@ using Hive.EndToEnd.Failovers;
 using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Shop.Steps;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd.Shop;

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Hive.EndToEnd.Failovers;
-using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Shop.Steps;
 using Hive.EndToEnd.Suites;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Shop;
 
@@ -46,7 +46,8 @@ internal abstract class ShopBed(BedContext context, RackOptions options) : TestB
 
     public override async Task DescribeAsync()
     {
-        string[] commands = Owner is null ? [] : ["status", "why -A", "volume list", "get pods -A -o wide", $"get events -n {Owner.Namespace}"];
+        if (Owner is null) return;
+        string[] commands = ["status", "why -A", "volume list", "get pods -A -o wide", $"get events -n {Owner.Namespace}"];
         foreach (string command in commands)
         {
             try

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
-using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Suites;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd.Shop;
@@ -56,9 +56,9 @@ internal sealed class ShopRun(BedContext context) : ShopBed(context, OptionsOf(c
     private async Task CheckAsync(bool mustServeAtOnce)
     {
         if (mustServeAtOnce) await Visitor.MustBeServedAsync(Owner.ExpectedAnswer);
+        Task<string?> VisitProblemAsync() => Visitor.FindWrongAnswerAsync(Owner.ExpectedAnswer);
         await Wait.UntilAsync(
-            async () => await HealthProblemAsync() ?? await Visitor.FindWrongAnswerAsync(Owner.ExpectedAnswer) ?? await HealthProblemAsync(),
-            Context.Cancellation);
+            async () => await HealthProblemAsync() ?? await VisitProblemAsync() ?? await HealthProblemAsync(), Context.Cancellation);
 
         int[] lost = [.. (await Visitor.LostOrdersAsync()).Except(Owner.LostTimes.SelectMany(Visitor.OrdersDuring))];
         Assert.True(lost.Length == 0, $"acknowledged orders are lost: {string.Join(", ", lost)}");

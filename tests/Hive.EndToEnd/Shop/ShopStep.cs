@@ -1,6 +1,6 @@
-using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Shop.Steps;
 using Hive.EndToEnd.Suites;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Shop;
 

@@ -2,8 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
-using Hive.EndToEnd.Outages;
-using Hive.EndToEnd.Outages.Suite;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Shop;
 

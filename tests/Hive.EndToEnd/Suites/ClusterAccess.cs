@@ -1,6 +1,6 @@
 using Hive.Client.Kubernetes;
-using Hive.EndToEnd.Outages;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Suites;
 
@@ -8,7 +8,8 @@ namespace Hive.EndToEnd.Suites;
 /// <param name="Profile">The file <c>client.json</c>.</param>
 internal sealed record ClusterAccess(Site Site, KubernetesClient Client, string Profile)
 {
-    public static ClusterAccess Of(Site site, SiteCluster cluster) => new(site, cluster.Client, Path.Combine(cluster.Folder, "client.json"));
+    public static ClusterAccess Of(Site site, SiteCluster cluster) =>
+        new(site, cluster.Client, Path.Combine(cluster.Folder, "client.json"));
 
     public Task<ToolResult> HiveAsync(params string[] words) => RunAsync([Tool.Hive, "--profile", Profile, .. words]);
 

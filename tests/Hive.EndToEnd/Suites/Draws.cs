@@ -26,7 +26,8 @@ internal static class Draws
         generator.Sample(1, new Rnd(((ulong)seed << 32) | (uint)number), size: 1)[0];
 
     public static Gen<Round> Together(IEnumerable<Step> steps) =>
-        Gen.CollectToArray(steps, step => Gen.Choose(1, LargestSeed).Select(seed => new Move(step, seed))).Select(moves => new Round(moves));
+        from moves in Gen.CollectToArray(steps, step => Gen.Choose(1, LargestSeed).Select(seed => new Move(step, seed)))
+        select new Round(moves);
 
     private static Gen<Round> RoundOf(Step step, Step[] faults) =>
         from count in Gen.Elements(0, 1, 1, 2)

@@ -4,6 +4,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Hive.EndToEnd.Outages.Suite;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Suites;
 
@@ -78,7 +79,8 @@ internal sealed partial class SuiteCall
         return new SuiteCall(suite, parsed, [.. lists.SelectMany(one => one.Split(','))]);
     }
 
-    public static IEnumerable<Option> OptionsOf(SeededSuite suite) => [.. SuiteOptions.OfAllSuites, .. suite.PlanOptions, .. suite.Settings];
+    public static IEnumerable<Option> OptionsOf(SeededSuite suite) =>
+        [.. SuiteOptions.OfAllSuites, .. suite.PlanOptions, .. suite.Settings];
 
     public T? Get<T>(Option<T> option) => _parsed.GetValue(option);
 

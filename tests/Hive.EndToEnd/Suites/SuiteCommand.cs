@@ -38,7 +38,7 @@ internal static class SuiteCommand
         }
     }
 
-    /// <summary>Splits the words into a suite and its own words. Without the word <c>suite</c> or a name, they are those of the outages.</summary>
+    /// <summary>Returns the suite and its own words. Words that name no suite are those of the outages.</summary>
     /// <exception cref="FormatException">They name no suite.</exception>
     public static (SeededSuite Suite, string[] Words) Resolve(string[] words)
     {

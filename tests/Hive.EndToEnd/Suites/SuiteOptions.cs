@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
-using Hive.EndToEnd.Outages.Suite;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Suites;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Hive.EndToEnd.Outages.Suite;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd.Suites;
@@ -53,10 +53,12 @@ internal sealed class SuiteRun(SuiteCall call, string logs, Action<string> say, 
     /// <summary>A time-out on a starved machine may be no fault of Hive, so it names the load.</summary>
     private static string Explain(Exception failure) => failure switch
     {
-        TimeoutException => $"{failure.Message}\n(load {File.ReadAllText("/proc/loadavg").Split(' ')[0]}, {Environment.ProcessorCount} CPUs)",
+        TimeoutException => $"{failure.Message}\n(load {ReadLoad()}, {Environment.ProcessorCount} CPUs)",
         InvalidOperationException or Xunit.Sdk.XunitException => $"{failure.Message}\n{FirstOwnFrame(failure)}",
         _ => $"{failure}",
     };
+
+    private static string ReadLoad() => File.ReadAllText("/proc/loadavg").Split(' ')[0];
 
     private static string? FirstOwnFrame(Exception failure) =>
         failure.StackTrace?.Split('\n').FirstOrDefault(frame => frame.Contains(" Hive.EndToEnd.", StringComparison.Ordinal));
@@ -77,7 +79,8 @@ internal sealed class SuiteRun(SuiteCall call, string logs, Action<string> say, 
             using IEnumerator<Round> rounds = candidate.AsEnumerable().GetEnumerator();
             rounds.MoveNext();
             // Another instance keeps these tries out of the suite's summary.
-            (Round[] played, string? failure) = await PlayOnNewClusterAsync(SeededSuite.Create(call.Suite.GetType()), rounds, (_, _) => { });
+            var suite = SeededSuite.Create(call.Suite.GetType());
+            (Round[] played, string? failure) = await PlayOnNewClusterAsync(suite, rounds, (_, _) => { });
             shrinker.Report(hasFailed: failure is not null && played.Length == candidate.Length);
         }
         return shrinker.Shortest;

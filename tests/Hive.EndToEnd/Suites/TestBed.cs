@@ -6,7 +6,7 @@ internal sealed record BedContext(SuiteCall Call, string Logs, Action<string> Sa
 /// <summary>A failure of one move that leaves the cluster usable, such as an outage that was too long.</summary>
 internal sealed record Shortfall(Move Move, string Text);
 
-/// <summary>One cluster of a suite, with its application and its judge. It is disposed after a failure, also after one of its start.</summary>
+/// <summary>One cluster of a suite, with its application and its judge. It is disposed even if it has not started.</summary>
 internal abstract class TestBed : IAsyncDisposable
 {
     public abstract Task StartAsync();

@@ -1,5 +1,5 @@
-using Hive.EndToEnd.World;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd.Systems;

@@ -6,6 +6,7 @@ using System.Text.Json.Nodes;
 using Hive.Images;
 using Hive.Images.Manifests;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd.Systems;

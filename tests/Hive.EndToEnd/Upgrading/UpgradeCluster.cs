@@ -1,6 +1,6 @@
 using Hive.Client.Kubernetes;
-using Hive.EndToEnd.World;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd.Upgrading;
@@ -22,25 +22,25 @@ public sealed class UpgradeCluster : IAsyncLifetime
 
     public IEnumerable<int> All => Enumerable.Range(1, Size);
 
-    private string FirstProgram => Release is null ? ServiceMachines.Hive : EarlierProgram;
+    private string FirstProgram => Release is null ? Rack.Hive : EarlierProgram;
 
-    public ServiceMachines Machines { get; private set; } = null!;
+    public Rack Machines { get; private set; } = null!;
 
     public KubernetesClient Client { get; private set; } = null!;
 
     public static HttpClient Browser() => new(new SocketsHttpHandler { UseProxy = false });
 
-    public Uri SiteOf(int machine) => new($"http://{Machines.Address(machine)}/");
+    public static Uri SiteOf(int machine) => new($"http://{Site.Address(machine)}/");
 
     public async Task InitializeAsync()
     {
-        Machines = await ServiceMachines.StartAsync(Size);
+        Machines = await Rack.StartEmptyAsync(Size);
         foreach (int machine in Release is null ? [] : All)
         {
             string folder = Path.GetDirectoryName(Machines.FileOf(machine, EarlierProgram))!;
             (await Tool.RunAsync("cp", ["-rLT", Path.GetDirectoryName(Release)!, folder])).Must();
         }
-        (await Machines.RunAsync(1, FirstProgram, "install", "--address", Machines.Address(1))).Must();
+        (await Machines.RunAsync(1, FirstProgram, "install", "--address", Site.Address(1))).Must();
         await ShellAsync(1, $"hive config set nodeTimeout {ClusterApi.LongNodeTimeout}");
         await JoinAsync(2, "--queen", "--name queen-2 --drone drone-2");
         if (Size >= 3) await JoinAsync(3, "--queen", "--name queen-3 --drone drone-3");
@@ -73,14 +73,14 @@ public sealed class UpgradeCluster : IAsyncLifetime
     public async Task<string> ShellAsync(int machine, string script) =>
         (await Machines.RunAsync(machine, "sh", "-ec", $"cd; {script}")).Must().Output.Trim();
 
-    public Task<ToolResult> UpgradeAsync(string options = "--steady 1s", string client = ServiceMachines.Hive) =>
+    public Task<ToolResult> UpgradeAsync(string options = "--steady 1s", string client = Rack.Hive) =>
         Machines.RunAsync(1, TimeSpan.FromMinutes(15), "sh", "-c", $"cd; exec {client} upgrade {NewProgram} --yes {options}");
 
     /// <summary>Makes a working program with another digest, and returns that. A managed one gets a real size.</summary>
     public async Task<string> BuildAsync()
     {
         await ShellAsync(1,
-            $"cp {ServiceMachines.Hive} {NewProgram}; truncate -s '>64M' {NewProgram}; echo {Guid.NewGuid()} >>{NewProgram}");
+            $"cp {Rack.Hive} {NewProgram}; truncate -s '>64M' {NewProgram}; echo {Guid.NewGuid()} >>{NewProgram}");
         return await ShellAsync(1, $"cksum <{NewProgram}");
     }
 

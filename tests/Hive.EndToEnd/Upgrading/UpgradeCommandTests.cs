@@ -42,7 +42,7 @@ public sealed class UpgradeCommandTests(UpgradeCluster cluster, ITestOutputHelpe
         using HttpClient browser = UpgradeCluster.Browser();
         await cluster.ShellAsync(4, "systemctl stop hive-drone@drone-4");
 
-        string? failure = await UpgradeLoad.VisitAsync(browser, cluster.SiteOf(4));
+        string? failure = await UpgradeLoad.VisitAsync(browser, UpgradeCluster.SiteOf(4));
 
         await cluster.ShellAsync(4, "systemctl start hive-drone@drone-4");
         await cluster.UntilWellAsync();

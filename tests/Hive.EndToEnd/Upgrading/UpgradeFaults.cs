@@ -1,6 +1,6 @@
 using Hive.Client.Kubernetes;
-using Hive.EndToEnd.World;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd.Upgrading;
@@ -28,7 +28,7 @@ internal sealed class UpgradeFaults(UpgradeCluster cluster)
         ["one-queen"] = faults => faults.OneQueenAsync(),
     };
 
-    private ServiceMachines Machines => cluster.Machines;
+    private Rack Machines => cluster.Machines;
 
     private async Task BrokenAsync(string verb, string fault, string reason, string options = "")
     {
@@ -92,7 +92,7 @@ internal sealed class UpgradeFaults(UpgradeCluster cluster)
         Task<ToolResult> upgrade = cluster.UpgradeAsync(OnlySecond);
         await cluster.UntilOnTrialAsync(2);
         await Machines.SwitchOffAsync(2);
-        using var first = KubernetesClient.Connect(Machines.ProfileOf(1) with { Queens = [$"https://{Machines.Address(1)}:6443"] });
+        using var first = KubernetesClient.Connect(Machines.ProfileOf(1) with { Queens = [$"https://{Site.Address(1)}:6443"] });
         // A read needs a leader that a majority follows.
         await first.UntilExistsAsync(ClusterApi.Core);
         await cluster.ShellAsync(1, "hive upgrade --abandon");
@@ -108,14 +108,11 @@ internal sealed class UpgradeFaults(UpgradeCluster cluster)
     {
         await cluster.BuildAsync();
         string[] before = await cluster.DigestsAsync();
-        string disk = Path.GetFullPath(Machines.FileOf(4, ".."));
-        var space = new DriveInfo(disk);
-        long size = space.TotalSize;
-        (await Tool.RunAsync("mount", ["-o", $"remount,size={size - space.TotalFreeSpace + (20 << 20)}", disk])).Must();
+        await cluster.ShellAsync(4, "fallocate -l $(($(stat -f -c '%a * %S' /) - (20 << 20))) /ballast");
 
         ToolResult upgrade = await cluster.UpgradeAsync();
 
-        (await Tool.RunAsync("mount", ["-o", $"remount,size={size}", disk])).Must();
+        await cluster.ShellAsync(4, "rm /ballast");
         upgrade.MustFail("free some space");
         Assert.Equal(before, await cluster.DigestsAsync());
     }
@@ -160,7 +157,7 @@ internal sealed class UpgradeFaults(UpgradeCluster cluster)
         string digest = await cluster.BuildAsync();
         await Machines.SwitchOnAsync(6);
         File.Copy(Machines.FileOf(1, UpgradeCluster.NewProgram), Machines.FileOf(6, UpgradeCluster.NewProgram));
-        await cluster.ShellAsync(6, $"{ServiceMachines.Hive} install --name queen-1");
+        await cluster.ShellAsync(6, $"{Rack.Hive} install --name queen-1");
         await cluster.ShellAsync(6, "echo a-long-password-for-tests >password; hive backup enable /var/backups/a --password-file password");
 
         string told = await cluster.ShellAsync(6, "hive upgrade new --yes --steady 1s");
@@ -168,7 +165,7 @@ internal sealed class UpgradeFaults(UpgradeCluster cluster)
         Assert.Matches("(?s)the APIs pause.*is complete and checked", told);
         Assert.Equal(digest, await cluster.DigestAsync(6));
         Assert.Contains("nothing to upgrade", await cluster.ShellAsync(6, "hive upgrade new"), StringComparison.Ordinal);
-        await cluster.ShellAsync(6, $"{ServiceMachines.Hive} install --name queen-1 --prefix /usr");
+        await cluster.ShellAsync(6, $"{Rack.Hive} install --name queen-1 --prefix /usr");
         (await Machines.RunAsync(6, "hive", "upgrade", UpgradeCluster.NewProgram)).MustFail("apt install");
         await Machines.EraseAsync(6);
     }

@@ -21,7 +21,7 @@ internal sealed class UpgradeLoad : IAsyncDisposable
     {
         _store = EtcdClient.Connect(cluster.Machines.ProfileOf(3));
         _fresh.DefaultRequestHeaders.ConnectionClose = true;
-        IEnumerable<Task> visitors = cluster.All.Select(cluster.SiteOf)
+        IEnumerable<Task> visitors = cluster.All.Select(UpgradeCluster.SiteOf)
             .SelectMany(site => new[] { _fresh, _kept }.Select(browser => RepeatAsync(() => VisitAsync(browser, site))));
         _work = Task.WhenAll([RepeatAsync(WriteAsync), .. visitors]);
     }

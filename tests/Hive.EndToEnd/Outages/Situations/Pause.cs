@@ -1,4 +1,5 @@
 using Hive.EndToEnd.Outages.Suite;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Outages.Situations;
 

@@ -1,5 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using Hive.TestKit;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Outages.Suite;
 
@@ -152,7 +154,7 @@ public sealed class Application(Rack rack) : IDisposable
 
     private async Task CreateAsync(string manifest, string job = "")
     {
-        string text = await File.ReadAllTextAsync(Path.Combine(Rack.Files, "Application", manifest));
+        string text = await File.ReadAllTextAsync(Path.Combine(Tool.Repository, "tests/Hive.EndToEnd/Outages/Suite/Application", manifest));
         (await rack.KubectlAsync(text.Replace("JOB", job, StringComparison.Ordinal), "create", "--validate=false", "-f", "-")).Must();
     }
 }

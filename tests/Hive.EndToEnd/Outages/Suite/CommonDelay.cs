@@ -1,3 +1,5 @@
+using Hive.TestKit.Racks;
+
 namespace Hive.EndToEnd.Outages.Suite;
 
 /// <summary>A situation that delays all machines alike. No session of a drone may end.</summary>

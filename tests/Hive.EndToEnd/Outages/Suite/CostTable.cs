@@ -1,5 +1,6 @@
 using System.Globalization;
 using Hive.EndToEnd.Outages.Situations;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Outages.Suite;
 

@@ -1,3 +1,5 @@
+using Hive.TestKit.Racks;
+
 namespace Hive.EndToEnd.Outages.Suite;
 
 /// <summary>A situation that hits one machine, and that has a row in the <see cref="CostTable"/>.</summary>

@@ -1,4 +1,5 @@
 using Hive.EndToEnd.Suites;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Outages.Suite;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Hive.EndToEnd.Suites;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Outages.Suite;
 
@@ -51,7 +52,14 @@ internal sealed class OutageSuite() : SeededSuite("outages", "an application und
     public override IEnumerable<Round> Plan(SuiteCall call)
     {
         string plan = call.PlanName ?? Drawn;
-        call.Refuse($"\"{plan}\"", plan switch { Each => [SuiteOptions.Seed], Table => [SuiteOptions.Seed, Place], _ => [Seconds, Place, HitRole] });
+        Option[] meaningless = plan switch
+        {
+            Each => [SuiteOptions.Seed],
+            Table => [SuiteOptions.Seed, Place],
+            _ => [Seconds, Place, HitRole],
+        };
+        call.Refuse($"\"{plan}\"", meaningless);
+
         string?[] roles = call.Has(HitRole) ? [null] : [.. Enum.GetValues<Role>().Select(Roles.Name)];
         return plan switch
         {
@@ -85,7 +93,10 @@ internal sealed class OutageSuite() : SeededSuite("outages", "an application und
             Act[] acts = ActsOf(context.Call, round);
             context.Say(string.Join<Act>(" + ", acts));
             string[] broken = await _cluster.RunAsync(acts, context.Cancellation);
-            if (acts is [{ Situation: MachineFault fault, Role: { } role }]) broken = [.. broken, .. table.Add(fault, role, _cluster.LastCost)];
+            if (acts is [{ Situation: MachineFault fault, Role: { } role }])
+            {
+                broken = [.. broken, .. table.Add(fault, role, _cluster.LastCost)];
+            }
             return broken.Length == 0 ? [] : throw new InvalidOperationException(string.Join('\n', broken));
         }
 

@@ -1,6 +1,7 @@
 using FsCheck;
 using FsCheck.Fluent;
 using Hive.EndToEnd.Suites;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Outages.Suite;
 

@@ -1,4 +1,5 @@
-using static Hive.EndToEnd.Outages.Suite.Trouble;
+using Hive.TestKit.Racks;
+using static Hive.TestKit.Racks.Trouble;
 
 namespace Hive.EndToEnd.Outages.Suite;
 

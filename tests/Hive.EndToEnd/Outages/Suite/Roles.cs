@@ -1,3 +1,5 @@
+using Hive.TestKit.Racks;
+
 namespace Hive.EndToEnd.Outages.Suite;
 
 public enum Role

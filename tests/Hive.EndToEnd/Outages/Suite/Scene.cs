@@ -1,3 +1,5 @@
+using Hive.TestKit.Racks;
+
 namespace Hive.EndToEnd.Outages.Suite;
 
 /// <summary>What a <see cref="Situation"/> acts on.</summary>
@@ -5,7 +7,7 @@ namespace Hive.EndToEnd.Outages.Suite;
 /// <param name="Leader">The machine whose queen led when the round began.</param>
 public sealed record Scene(Rack Rack, Machine Machine, Machine Leader, TimeSpan Length, Action<string> Say, CancellationToken Cancellation)
 {
-    /// <summary>The application and its requests. Null if other faults may run at the same time, because nothing is expected then.</summary>
+    /// <summary>The application and its requests. Null if other faults may overlap, because nothing is expected then.</summary>
     public (Application Application, Traffic Traffic)? Observed { get; init; }
 
     public bool IsAlone => Observed is not null;
@@ -50,7 +52,7 @@ public sealed record Scene(Rack Rack, Machine Machine, Machine Leader, TimeSpan 
         IsAlone ? Wait.UntilAsync(findProblem, Cancellation, after + Promises.Start * 2) : Task.CompletedTask;
 
     /// <summary>Expects that orders succeed at all machines.</summary>
-    public Task ExpectServingAsync() => ExpectAsync(() => Application.ServingProblemAsync());
+    public Task ExpectServingAsync() => IsAlone ? ExpectAsync(Application.ServingProblemAsync) : Task.CompletedTask;
 
     /// <summary>Expects that a condition of the machine's node is true, or that it is not.</summary>
     public Task ExpectConditionAsync(string type, bool isTrue) => ExpectAsync(async () =>

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Outages.Suite;
 

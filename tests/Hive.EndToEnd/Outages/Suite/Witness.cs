@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Outages.Suite;
 

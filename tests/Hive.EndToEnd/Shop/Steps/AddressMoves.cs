@@ -1,8 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
-using Hive.EndToEnd.Outages;
-using Hive.EndToEnd.Outages.Suite;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd.Shop.Steps;

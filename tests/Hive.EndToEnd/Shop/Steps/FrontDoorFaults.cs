@@ -2,10 +2,9 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
-using Hive.EndToEnd.Outages;
-using Hive.EndToEnd.Outages.Suite;
 using Hive.Objects;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd.Shop.Steps;

@@ -1,6 +1,6 @@
-using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Upgrading;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd.Shop.Steps;

@@ -1,6 +1,6 @@
 using Hive.EndToEnd.Failovers;
-using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Shop;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Suites;
 
@@ -10,7 +10,7 @@ internal enum Company
     /// <summary>Nothing. The step cannot be taken up again after an interruption, or a second fault could destroy data.</summary>
     None,
 
-    /// <summary>Timed faults. The step types commands or waits for the cluster, so they may make it fail. Its healing then follows.</summary>
+    /// <summary>Timed faults. They may make the step's commands or waits fail, and its healing then follows.</summary>
     Faults,
 
     /// <summary>Any step that takes company. This one is a timed fault: it expects nothing, and heals by itself.</summary>

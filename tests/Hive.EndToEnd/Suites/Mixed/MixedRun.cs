@@ -3,6 +3,7 @@ using Hive.EndToEnd.Failovers;
 using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Shop;
 using Hive.EndToEnd.Shop.Steps;
+using Hive.TestKit.Racks;
 using Xunit;
 using StandbyRecord = Hive.Objects.StandbyRecord;
 
@@ -50,9 +51,11 @@ internal sealed class MixedRun(BedContext context) : ShopBed(context, OptionsOf(
 
     private static MixableStep StepOf(Move move) => (MixableStep)move.Step;
 
+    private static bool MayBeDisturbed(Move move) => StepOf(move).Company == Company.Faults;
+
     private Turn TurnOf(Move move, bool isAlone) => new(Shop, move.Seed!.Value, isAlone, Context.Say, Context.Cancellation);
 
-    /// <summary>Each step begins while the one before it is under way. A step that the others have made fail is healed afterwards.</summary>
+    /// <summary>Each step begins while the one before it is under way. A disturbed step is healed afterwards.</summary>
     private async Task OverlapAsync(Round round)
     {
         List<Task<Move?>> running = [];
@@ -81,7 +84,7 @@ internal sealed class MixedRun(BedContext context) : ShopBed(context, OptionsOf(
             await StepOf(move).MixAsync(TurnOf(move, isAlone: false));
             return null;
         }
-        catch (Exception failure) when (StepOf(move).Company == Company.Faults && failure is not (UnmetNeedException or OperationCanceledException))
+        catch (Exception failure) when (MayBeDisturbed(move) && failure is not (UnmetNeedException or OperationCanceledException))
         {
             Context.Say($"{move} is disturbed, and will be healed: {failure.Message}");
             return move;
@@ -103,7 +106,7 @@ internal sealed class MixedRun(BedContext context) : ShopBed(context, OptionsOf(
         Assert.True(mayFail || failed.Length == 0, $"{round} may fail no order: {failed.FirstOrDefault()}");
     }
 
-    /// <summary>An acknowledged order is in the database, or in the files that a failover has kept. Only a restore or an undo takes it away.</summary>
+    /// <summary>Each order is in the database, or in the files that a failover has kept. Only a restore or an undo removes one.</summary>
     private async Task CheckOrdersAsync(Round round, StandbyRecord before, StandbyRecord after)
     {
         HashSet<int> unsaved = [.. Owner.LostTimes.SelectMany(Visitor.OrdersDuring)];
@@ -115,6 +118,7 @@ internal sealed class MixedRun(BedContext context) : ShopBed(context, OptionsOf(
             return;
         }
         bool isUndone = round.Moves.Any(move => StepOf(move).UndoesOrders);
-        Assert.True(isUndone || lost.Length == 0, $"orders are lost without a failover: {string.Join(", ", lost.Select(one => one.Order))}");
+        string numbers = string.Join(", ", lost.Select(visit => visit.Order));
+        Assert.True(isUndone || lost.Length == 0, $"orders are lost without a failover: {numbers}");
     }
 }

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
-using Hive.EndToEnd.Outages;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Troubles.Breaking;
 

@@ -1,5 +1,5 @@
-using Hive.EndToEnd.Outages;
 using Hive.EndToEnd.Suites;
+using Hive.TestKit.Racks;
 using Xunit;
 using Xunit.Abstractions;
 

@@ -1,6 +1,6 @@
 using Hive.Client.Kubernetes;
-using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Suites;
+using Hive.TestKit.Racks;
 using Xunit;
 
 namespace Hive.EndToEnd.Troubles.Breaking;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
-using Hive.EndToEnd.Outages;
 using Hive.EndToEnd.Suites;
 using Hive.TestKit;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Troubles.Breaking;
 

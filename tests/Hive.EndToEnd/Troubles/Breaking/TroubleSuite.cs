@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Hive.EndToEnd.Outages;
 using Hive.EndToEnd.Suites;
+using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Troubles.Breaking;
 

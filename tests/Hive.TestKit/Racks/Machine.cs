@@ -1,8 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
-using Hive.TestKit;
 
-namespace Hive.EndToEnd.Outages.Suite;
+namespace Hive.TestKit.Racks;
 
 /// <summary>The files with the copies of a machine's disks.</summary>
 public sealed record MachineSnapshot(Machine Machine, IReadOnlyDictionary<Parts, string> Copies);
@@ -50,13 +49,17 @@ public sealed class Machine : IAsyncDisposable
 
     public string QueenDisk => Path.Combine(_folder, "queen-disk");
 
+    /// <summary>The files that a machine with systemd has written outside <c>/var/lib/hive</c>. Devices mark deletions.</summary>
+    public string Changes => Path.Combine(QueenDisk, "upper");
+
     /// <summary>The root folder of the running machine, as this process sees it.</summary>
     public string Root => $"/proc/{File.ReadAllText(Path.Combine(_folder, "init")).Trim()}/root";
 
     private string Images => Path.Combine(_folder, "images");
 
-    public async Task MountDisksAsync(int? droneMebibytes = null)
+    public async Task MountDisksAsync(int? droneMebibytes = null, int? queenMebibytes = null)
     {
+        if (queenMebibytes is { } ofQueen) _disks[Parts.Queen].Mebibytes = ofQueen;
         if (droneMebibytes is { } size) _disks[Parts.Drone].Mebibytes = size;
         (await Tool.RunAsync("mount", ["-t", "tmpfs", "tmpfs", Images])).Must();
         foreach (Disk disk in _disks.Values) await disk.CreateAsync();
@@ -107,8 +110,11 @@ public sealed class Machine : IAsyncDisposable
         File.WriteAllText(Path.Combine(_folder, "services", service), $"exec {string.Join(' ', words)}\n");
     }
 
-    /// <summary>Switches the machine on for the first time.</summary>
+    /// <summary>Switches the machine on for the first time, or after <see cref="StopAsync"/>.</summary>
     public Task StartAsync() => ChangeAsync(Trouble.PowerOff, Parts.Both, begins: false);
+
+    /// <summary>Cuts the power.</summary>
+    public Task StopAsync() => ChangeAsync(Trouble.PowerOff, Parts.Both, begins: true);
 
     /// <summary>Has a trouble while <paramref name="meanwhile"/> runs.</summary>
     public async Task SufferAsync(Trouble trouble, Func<Task> meanwhile, Parts parts = Parts.Both)
@@ -127,12 +133,15 @@ public sealed class Machine : IAsyncDisposable
         }
     }
 
-    /// <summary>Runs a shell command on the machine. It fails if the machine is off, because another process may have its id by then.</summary>
-    public async Task<ToolResult> RunAsync(string command)
+    /// <summary>Runs a shell command on the machine.</summary>
+    public Task<ToolResult> RunAsync(string command) => RunAsync(["sh", "-ec", command], Tool.Timeout);
+
+    /// <summary>Fails if the machine is off, because another process may have the id of its first one by then.</summary>
+    public async Task<ToolResult> RunAsync(string[] command, TimeSpan timeout)
     {
         if (_boot is null) return new ToolResult(1, "", $"machine {Number} is off");
         string first = (await File.ReadAllTextAsync(Path.Combine(_folder, "init"))).Trim();
-        return await Tool.RunAsync("nsenter", ["--all", "--target", first, "sh", "-ec", command]);
+        return await Tool.RunAsync("nsenter", ["--all", "--target", first, .. command], timeout: timeout);
     }
 
     /// <summary>The services that have ended by themselves since the last call.</summary>

@@ -1,6 +1,4 @@
-using Hive.TestKit;
-
-namespace Hive.EndToEnd.Outages.Suite;
+namespace Hive.TestKit.Racks;
 
 /// <summary>An ext4 file system in a file. Its caller makes one change at a time.</summary>
 internal sealed class Disk(string folder, string image)

@@ -1,12 +1,11 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
-using Hive.TestKit;
 
-namespace Hive.EndToEnd.Outages.Suite;
+namespace Hive.TestKit.Racks;
 
 /// <summary>Calls from the client of a <see cref="Site"/>.</summary>
-internal sealed class Caller : IDisposable
+public sealed class Caller : IDisposable
 {
     /// <summary>A request that takes longer has failed.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);

@@ -1,6 +1,6 @@
-namespace Hive.EndToEnd.Outages.Suite;
+namespace Hive.TestKit.Racks;
 
-internal static class Wait
+public static class Wait
 {
     /// <summary>Longer than the waits of Hive itself, such as the back-off of a container after some restarts.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);

@@ -1,4 +1,4 @@
-namespace Hive.EndToEnd.Outages.Suite;
+namespace Hive.TestKit.Racks;
 
 /// <summary>What can be wrong with a <see cref="Machine"/>.</summary>
 public enum Trouble

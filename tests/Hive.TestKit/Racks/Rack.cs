@@ -1,10 +1,8 @@
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
-using Hive.EndToEnd.World;
-using Hive.TestKit;
 
-namespace Hive.EndToEnd.Outages.Suite;
+namespace Hive.TestKit.Racks;
 
 /// <param name="Program">The <c>hive</c> under test.</param>
 /// <param name="Logs">The folder for the logs of all services.</param>
@@ -19,26 +17,28 @@ public sealed record RackOptions(Runtime Runtime, string Program, string Logs, p
 
     /// <summary>The size of each drone's disk, if the usual one is too small.</summary>
     public int? DiskMebibytes { get; init; }
+
+    /// <summary>The same for each queen's disk. On a machine with systemd, that one has the root folder.</summary>
+    public int? QueenMebibytes { get; init; }
 }
 
 /// <summary>A cluster of three machines on a <see cref="Site"/>, each with a queen and a drone. Needs root.</summary>
-public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDisposable
+public sealed partial class Rack(RackOptions options, Action<string> say) : IAsyncDisposable
 {
     public const int Size = 3, ApiPort = 6443, EtcdPort = 2379, PeerPort = 2380, DronePort = 10_250;
 
     /// <summary>The places of further machines, such as a copy of another.</summary>
     public const int Spare = Size + 1, SecondSpare = Size + 2;
 
-    /// <summary>The folder that all machines with systemd have in common.</summary>
-    public const string BackupShare = "/var/backups/hive";
+    private static readonly TimeSpan CommandLimit = TimeSpan.FromSeconds(45);
     private readonly string _folder = Directory.CreateTempSubdirectory("hive-outages-").FullName;
     private readonly List<Machine> _machines = [], _spares = [];
     private readonly List<Fault> _faults = [];
     private bool _hasStarted;
     private int _begunFaults;
 
-    /// <summary>The folder with the suite's scripts.</summary>
-    public static string Files { get; } = Path.Combine(Tool.Repository, "tests", "Hive.EndToEnd", "Outages", "Suite");
+    /// <summary>The folder with the machines' scripts.</summary>
+    public static string Files { get; } = Path.Combine(Tool.Repository, "tests", "Hive.TestKit", "Racks");
 
     public RackOptions Options => options;
 
@@ -62,7 +62,7 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
     public async Task StartAsync(CancellationToken cancellation)
     {
         await PrepareAsync(Describe(), places: Spare, cancellation);
-        (await Tool.RunAsync(Path.Combine(Files, "Application", "image"), [Image])).Must();
+        (await Tool.RunAsync(Path.Combine(Files, "Image", "image"), [Image])).Must();
         for (int number = 1; number <= Size; number++) await AddMachineAsync(number, FirstFiles);
         await AllSufferAsync(Trouble.DroneKilled, async () =>
         {
@@ -93,26 +93,6 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
         });
         _hasStarted = true;
     }
-
-    /// <summary>Starts three machines with systemd, and runs <c>hive install</c> on the first one. The others stay empty.</summary>
-    public async Task InstallFirstAsync()
-    {
-        Needs.Installed("kubectl", "nft", "mkfs.ext4", "/sbin/init");
-        Site = await Site.StartAsync(machines: SecondSpare);
-        Directory.CreateDirectory(options.Logs);
-        for (int number = 1; number <= Size; number++) await StartWithSystemdAsync(number, _machines);
-
-        Machine founder = _machines[0];
-        (await founder.RunAsync($"{ServiceMachines.Hive} install --address {Site.Address(founder.Number)}")).Must();
-        Directory.CreateDirectory(FirstFiles);
-        (await Tool.RunAsync("cp", ["-a", "client.json", "kubeconfig", "pki", FirstFiles], folder: founder.Disk)).Must();
-        View = new ClusterView(Site, Profile);
-        foreach ((string name, string value) in options.Settings) (await HiveAsync("config", "set", name, value)).Must();
-        _hasStarted = true;
-    }
-
-    /// <summary>Starts an empty machine after <see cref="InstallFirstAsync"/>. It is not among <see cref="Machines"/>.</summary>
-    public Task<Machine> StartSpareAsync(int number) => StartWithSystemdAsync(number, _spares);
 
     /// <summary>All machines have a trouble while <paramref name="meanwhile"/> runs.</summary>
     public Task AllSufferAsync(Trouble trouble, Func<Task> meanwhile) => SufferAsync(_machines, trouble, meanwhile);
@@ -196,7 +176,7 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
         [.. _machines.Select(machine => new Uri($"https://{Site.Address(machine.Number)}:{ApiPort}"))],
         Probe.Handler(Path.Combine(FirstFiles, "pki", "admin"), Site.Place(Site.Client))));
 
-    public Task<ToolResult> HiveAsync(params string[] arguments) => HiveAsync(arguments, Promises.Start);
+    public Task<ToolResult> HiveAsync(params string[] arguments) => HiveAsync(arguments, CommandLimit);
 
     public Task<ToolResult> HiveAsync(string[] arguments, TimeSpan timeout) => Tool.RunAsync("nsenter",
         [$"--net={Site.Place(Site.Client)}", options.Client ?? options.Program, .. arguments, "--profile", Profile], timeout: timeout);
@@ -236,17 +216,8 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
             else lock (_faults) _faults.Add(new Fault(trouble, number, during.Value, parts));
         });
         if (options.CanSlowSyncs) machine.Syncs = new SlowSyncs(Path.Combine(_folder, $"machine-{number}"));
-        machines.Add(machine);
-        await machine.MountDisksAsync(options.DiskMebibytes);
-        return machine;
-    }
-
-    private async Task<Machine> StartWithSystemdAsync(int number, List<Machine> machines)
-    {
-        Machine machine = await AddEmptyAsync(number, machines);
-        string backups = Directory.CreateDirectory(Path.Combine(_folder, "backups")).FullName;
-        machine.UseSystemd((Path.GetDirectoryName(options.Program)!, Path.GetDirectoryName(ServiceMachines.Hive)!), (backups, BackupShare));
-        await machine.StartAsync();
+        lock (machines) machines.Add(machine);
+        await machine.MountDisksAsync(options.DiskMebibytes, options.QueenMebibytes);
         return machine;
     }
 

@@ -1,8 +1,7 @@
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
-using Hive.TestKit;
 
-namespace Hive.EndToEnd.Systems;
+namespace Hive.TestKit.Racks;
 
 /// <summary>A machine with one queen and one drone. The script <c>lone-machine</c> lists its engines and traits.</summary>
 public sealed class LoneMachine : IAsyncDisposable
@@ -22,7 +21,7 @@ public sealed class LoneMachine : IAsyncDisposable
              "queens":[{"name":"queen","peer":"{{Address}}:2380","etcd":"{{Address}}:2379","api":"{{Address}}:6443"}],
              "drones":[{"name":"drone","listen":"{{Address}}:10250","runtime":"{{(engine is "runc" or "crun" ? "process" : engine)}}"}]}
             """);
-        string script = Path.Combine(Tool.Repository, "tests", "Hive.EndToEnd", "Systems", "lone-machine");
+        string script = Path.Combine(Rack.Files, "lone-machine");
         _script = new Running(Tool.Start(script, [Folder, Tool.Hive, engine, .. traits]));
     }
 

@@ -1,4 +1,4 @@
-namespace Hive.EndToEnd.Outages.Suite;
+namespace Hive.TestKit.Racks;
 
 public enum HarmKind
 {
@@ -23,5 +23,5 @@ public enum HarmKind
     Crash,
 }
 
-/// <summary>Something that users would notice. <see cref="Promises"/> says whether a fault explains it.</summary>
+/// <summary>Something that users would notice. The outage suite says whether a fault explains it.</summary>
 public sealed record Harm(HarmKind Kind, int Machine, Period During, string Detail);

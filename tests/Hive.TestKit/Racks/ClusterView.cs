@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 
-namespace Hive.EndToEnd.Outages.Suite;
+namespace Hive.TestKit.Racks;
 
 /// <summary>A pod, as the API shows it.</summary>
 /// <param name="Machine">0 if the pod has no node.</param>

@@ -1,4 +1,4 @@
-namespace Hive.EndToEnd.Outages.Suite;
+namespace Hive.TestKit.Racks;
 
 /// <summary>The firewall rules for the troubles that cut a part of a machine's connections. Pure.</summary>
 internal static class CutLinks

@@ -1,4 +1,4 @@
-namespace Hive.EndToEnd.Outages.Suite;
+namespace Hive.TestKit.Racks;
 
 public enum Runtime
 {
@@ -8,7 +8,7 @@ public enum Runtime
 }
 
 /// <summary>Gives a machine the engine of a runtime, at its usual socket and with its data on the machine's disk.</summary>
-internal static class Engines
+public static class Engines
 {
     /// <summary>The drone's choice in the cluster file. Docker is left to <c>auto</c>, as most users do.</summary>
     public static string Choice(Runtime runtime) => runtime == Runtime.Docker ? "auto" : Name(runtime);
