@@ -34,7 +34,7 @@ public sealed class RecordedPushTests : IAsyncLifetime
         string before = (await _cluster.Client.GetAsync("/api/v1/nodes", default)).ResourceVersion;
         long stored = StoredBytes("drone-2");
 
-        await PushAsync(2, "--node", "drone-1");
+        await PushAsync(2);
         await AssertRunsEverywhereAsync(2);
         Assert.InRange(StoredBytes("drone-2") - stored, LayerBytes, LayerBytes + 20_000);
         string record = $"pushedimage/{PushedImages.RecordName(Image)}";
@@ -46,6 +46,35 @@ public sealed class RecordedPushTests : IAsyncLifetime
         await AssertRunsEverywhereAsync(2);
 
         await RemovalWaitsForThePodsAsync();
+    }
+
+    [Fact]
+    public async Task Push_to_one_node_leaves_the_others_their_version()
+    {
+        // The second node has no version, so it gets the newest.
+        await PushAsync(1, "--node", "drone-1");
+        await PushAsync(2, "--node", "drone-1");
+        await AssertRunsEverywhereAsync(2);
+
+        await PushAsync(3, "--node", "drone-1");
+        await AssertRunsAsync("drone-2", 2);
+        await AssertRunsAsync("drone-1", 3);
+
+        await PushAsync(2);
+        await AssertRunsEverywhereAsync(2);
+    }
+
+    [Fact]
+    public async Task Push_to_one_node_spares_a_version_that_has_no_record()
+    {
+        const string Records = "/apis/images.hive.io/v1/pushedimages";
+        await PushAsync(1);
+        Assert.True((await _cluster.Client.DeleteAsync(Records, null, default)).Ok);
+
+        await PushAsync(2, "--node", "drone-1");
+
+        await AssertRunsAsync("drone-2", 1, "IfNotPresent");
+        await AssertRunsAsync("drone-1", 2, "IfNotPresent");
     }
 
     [Fact]
@@ -82,16 +111,19 @@ public sealed class RecordedPushTests : IAsyncLifetime
 
     private async Task AssertRunsEverywhereAsync(int version)
     {
-        foreach (string node in _cluster.Drones)
-        {
-            string name = $"run-{++_pods}";
-            JsonNode pod = JsonNode.Parse($$"""
-                {"metadata": {"name": "{{name}}"}, "spec": {"nodeName": "{{node}}", "restartPolicy": "Never", "hostNetwork": true,
-                 "containers": [{"name": "c", "image": "{{Image}}", "command": ["/busybox", "cat", "/version"]}]} }
-                """)!;
-            Assert.True((await _cluster.Client.CreateAsync($"{ClusterApi.Core}/pods", pod.AsObject(), default)).Ok);
-            await _cluster.Client.UntilPrintsAsync(name, $"version {version}");
-        }
+        foreach (string node in _cluster.Drones) await AssertRunsAsync(node, version);
+    }
+
+    private async Task AssertRunsAsync(string node, int version, string policy = "Always")
+    {
+        string name = $"run-{++_pods}";
+        JsonNode pod = JsonNode.Parse($$"""
+            {"metadata": {"name": "{{name}}"}, "spec": {"nodeName": "{{node}}", "restartPolicy": "Never", "hostNetwork": true,
+             "containers": [{"name": "c", "image": "{{Image}}", "imagePullPolicy": "{{policy}}",
+                             "command": ["/busybox", "cat", "/version"]}]} }
+            """)!;
+        Assert.True((await _cluster.Client.CreateAsync($"{ClusterApi.Core}/pods", pod.AsObject(), default)).Ok);
+        await _cluster.Client.UntilPrintsAsync(name, $"version {version}");
     }
 
     /// <summary>The size of the node's blobs and whole archives.</summary>

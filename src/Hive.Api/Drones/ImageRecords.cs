@@ -38,12 +38,13 @@ internal sealed class ImageRecords(IQueen queen, ObjectStorage storage, StoreCli
         JsonObject digests = [];
         foreach (PushedImage record in records.OfType<PushedImage>())
         {
-            if (record.Spec.Digests.Get(architecture) is { } digest) digests[record.Name] = digest;
+            if (NodeVersions.Find(record, node, architecture) is { } digest) digests[record.Name] = digest;
         }
         return new JsonObject { ["digests"] = digests };
     }
 
     /// <summary>Records a version that a node has installed. The versions for other architectures stay.</summary>
+    /// <remarks>With the flag <c>only</c>, an existing record gives the version to this node alone.</remarks>
     public async ValueTask<StatusError?> WriteAsync(ApiRequest request, string node, string image, string digest)
     {
         if (!(await store.FreshAsync(request.Cancellation)).TryGet(out StoreSnapshot? at, out StatusError? error)) return error;
@@ -66,8 +67,15 @@ internal sealed class ImageRecords(IQueen queen, ObjectStorage storage, StoreCli
             if ((await writer.CreateAsync(Kind, first, IntentOf(request), request.Cancellation)).TryGet(out _, out error)) return null;
             if (error.Code != 409) return error;
         }
+
+        // An earlier queen would neither tell a node of its own version, nor end that by a push to all nodes.
+        bool isForOneNode = request.Query.Flag("only") && queen.Status.ReachedLevel >= FormatLevel.Histories;
+        bool GetsThisPush(string other) => ArchitectureOf(at, other) is not { } own || own == architecture;
+        PushedImage Updated(PushedImage record) =>
+            isForOneNode ? NodeVersions.With(record, node, digest) : NodeVersions.Without(Pushed(record), GetsThisPush);
+
         Outcome<WriteAnswer> written = await writer.UpdateAsync(
-            Kind, "", name, "", IntentOf(request), record => Pushed((PushedImage)record), request.Cancellation);
+            Kind, "", name, "", IntentOf(request), record => Updated((PushedImage)record), request.Cancellation);
         return written.TryGet(out _, out error) ? null : error;
     }
 

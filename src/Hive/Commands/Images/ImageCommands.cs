@@ -6,6 +6,7 @@ using Hive.Context;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Runtimes.Containerd;
 using Hive.Drone.Runtimes.Docker;
+using Hive.Images.Pushed;
 using Hive.Images.Store;
 using Hive.Objects;
 using Hive.Terminal;
@@ -30,7 +31,7 @@ internal static class ImageCommands
         var rename = new Option<string?>("--name") { Description = "Name for the image of an archive" };
         var only = new Option<string[]>("--node")
         {
-            Description = "Send it only to these nodes now (default: all that are Ready)",
+            Description = "Only these nodes; the others keep their version (default: all that are Ready)",
             AllowMultipleArgumentsPerToken = true,
         };
         var command = new Command("push",
@@ -39,7 +40,7 @@ internal static class ImageCommands
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
             string given = parsed.GetRequiredValue(name);
-            Task<JsonObject[]> ChosenAsync() => NodesAsync(context, parsed.GetValue(only) ?? [], cancellation);
+            Task<NodeChoice> ChosenAsync() => NodesAsync(context, parsed.GetValue(only) ?? [], cancellation);
             if (ArchiveSource.IsMeant(given) || parsed.GetValue(rename) is not null)
             {
                 using ImageArchive archive = ArchiveSource.Open(given, cancellation);
@@ -52,7 +53,7 @@ internal static class ImageCommands
             RuntimeImage local = await images.FindImageAsync(image, cancellation)
                 ?? throw new UsageException(
                     $"the engine of this machine has no image {image}; `docker images` or `ctr -n k8s.io images ls` lists its images");
-            return await PushAsync(context, images, local, image, [.. (await ChosenAsync()).Select(NameOf)], cancellation);
+            return await PushAsync(context, images, local, image, await ChosenAsync(), cancellation);
         }));
         return command;
     }
@@ -65,29 +66,30 @@ internal static class ImageCommands
     public static async Task<int> PushArchiveAsync(
         CommandContext context, ImageArchive archive, string name, CancellationToken cancellation)
     {
-        JsonObject[] nodes = await NodesAsync(context, [], cancellation);
+        NodeChoice nodes = await NodesAsync(context, [], cancellation);
         return await PushArchiveAsync(context, archive, ArchiveSource.ByName(archive, name), nodes, cancellation);
     }
 
     /// <summary>Each node gets the images for its own architecture.</summary>
     private static async Task<int> PushArchiveAsync(CommandContext context, ImageArchive archive, ILookup<string, ArchivedImage> named,
-        JsonObject[] nodes, CancellationToken cancellation)
+        NodeChoice nodes, CancellationToken cancellation)
     {
         int code = 0;
         foreach (IGrouping<string, ArchivedImage> variants in named)
         {
             string name = Checked(variants.Key);
             Console.WriteLine($"pushing {name}");
-            foreach (IGrouping<string, string> alike in nodes.GroupBy(node => $"{node["status"]?["nodeInfo"]?["architecture"]}", NameOf))
+            foreach (IGrouping<string, JsonObject> alike in nodes.Chosen.GroupBy(ArchitectureOf))
             {
                 if (variants.FirstOrDefault(one => archive.ArchitectureOf(one) is var own && (own == "" || own == alike.Key)) is { } image)
                 {
                     var source = new ArchiveSource(archive, image);
-                    code |= await PushAsync(context, source, source.Image, name, [.. alike], cancellation);
+                    code |= await PushAsync(context, source, source.Image, name, nodes with { Chosen = [.. alike] }, cancellation);
                     continue;
                 }
+                string names = string.Join(", ", alike.Select(NameOf));
                 await Console.Error.WriteLineAsync(
-                    $"{string.Join(", ", alike)}: the archive lacks {name} for {alike.Key}; build that, or choose nodes with --node");
+                    $"{names}: the archive lacks {name} for {alike.Key}; build that, or choose nodes with --node");
                 code = CommandContext.Failed;
             }
         }
@@ -106,11 +108,23 @@ internal static class ImageCommands
     }
 
     private static async Task<int> PushAsync(CommandContext context, IImageSource engine, RuntimeImage local, string image,
-        IReadOnlyList<string> nodes, CancellationToken cancellation)
+        NodeChoice choice, CancellationToken cancellation)
     {
+        string[] nodes = [.. choice.Chosen.Select(NameOf)];
+        var others = new OtherNodes(context.Client, image, choice.LeftOutAlike);
+        ApiAnswer? record = await others.HaveImageAsync(cancellation) ? await others.ReadRecordAsync(cancellation) : null;
+
+        // A new record would replace the versions of the other nodes.
+        if (record is { Code: 404 }) return await PushWholeAsync(context, engine, local, image, nodes, cancellation);
+
         using var exported = new ExportedImage();
-        var recorded = new RecordedPush(context.Client, image, await exported.ReadAsync(engine, image, cancellation));
-        if (await recorded.TryRunAsync(nodes, cancellation) is { } code) return code;
+        ArchivedBlobs blobs = await exported.ReadAsync(engine, image, cancellation);
+        var recorded = new RecordedPush(context.Client, image, blobs) { SparesOtherNodes = record is not null };
+        if (await recorded.TryRunAsync(nodes, cancellation) is { } code)
+        {
+            if (record is { } before) await others.ExplainAsync(before, cancellation);
+            return code;
+        }
         await Console.Error.WriteLineAsync("warning: this push is not recorded, so a registry's or another node's version may run. "
             + "A record needs version 0.3.0 on all machines, and the right to push to all nodes");
         return await PushWholeAsync(context, engine, local, image, nodes, cancellation);
@@ -161,7 +175,7 @@ internal static class ImageCommands
     }
 
     /// <summary>The selected nodes, or all ready ones.</summary>
-    private static async Task<JsonObject[]> NodesAsync(CommandContext context, string[] named, CancellationToken cancellation)
+    private static async Task<NodeChoice> NodesAsync(CommandContext context, string[] named, CancellationToken cancellation)
     {
         ApiAnswer answer = await context.Client.GetAsync("/api/v1/nodes", cancellation);
         if (!answer.Ok) throw new UsageException($"the nodes cannot be listed: {answer.Message}");
@@ -170,11 +184,12 @@ internal static class ImageCommands
         {
             throw new UsageException($"there is no node \"{unknown}\"; `hive get nodes` lists them");
         }
-        if (named.Length > 0) return [.. named.Select(name => all.First(node => NameOf(node) == name))];
+        JsonObject[] chosen = [.. named.Select(name => all.First(node => NameOf(node) == name))];
+        if (chosen.Length > 0) return new NodeChoice(chosen, LeftOut: [.. all.Except(chosen)]);
         JsonObject[] fitting = [.. all.Where(IsReady)];
         if (fitting.Length > 0) MentionAbsent(all.Except(fitting));
         return fitting.Length > 0
-            ? fitting
+            ? new NodeChoice(fitting, LeftOut: [])
             : throw new UsageException("no node is Ready; `hive get nodes` shows their states");
     }
 
@@ -192,9 +207,11 @@ internal static class ImageCommands
     private static bool IgnoresRecords(JsonObject node) =>
         HiveRelease.FromKubernetes((string?)node["status"]?["nodeInfo"]?["kubeletVersion"]).Version is "0.1.0" or "0.2.0";
 
-    private static string NameOf(JsonObject node) => $"{node["metadata"]?["name"]}";
+    private static string ArchitectureOf(JsonObject node) => $"{node["status"]?["nodeInfo"]?["architecture"]}";
 
-    private static bool IsReady(JsonObject node) =>
+    public static string NameOf(JsonObject node) => $"{node["metadata"]?["name"]}";
+
+    public static bool IsReady(JsonObject node) =>
         (node["status"]?["conditions"] as JsonArray)?.Any(
             condition => (string?)condition?["type"] == "Ready" && (string?)condition["status"] == "True") == true;
 
@@ -207,4 +224,11 @@ internal static class ImageCommands
 
     public static string PathOf(string node, string image) =>
         $"/hive/v1/nodes/{Uri.EscapeDataString(node)}/image?name={Uri.EscapeDataString(image)}";
+
+    /// <param name="LeftOut">The nodes that <c>--node</c> does not name. Empty without that option.</param>
+    private sealed record NodeChoice(JsonObject[] Chosen, JsonObject[] LeftOut)
+    {
+        /// <summary>Nodes of another architecture have their own version in any case.</summary>
+        public JsonObject[] LeftOutAlike => [.. LeftOut.Where(node => Chosen.Select(ArchitectureOf).Contains(ArchitectureOf(node)))];
+    }
 }

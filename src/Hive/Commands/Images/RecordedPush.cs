@@ -18,6 +18,9 @@ internal sealed class RecordedPush(KubernetesClient client, string image, Archiv
 
     private readonly HashSet<string> _installed = [];
 
+    /// <summary>True if the nodes that are not named keep the version of the record.</summary>
+    public bool SparesOtherNodes { get; init; }
+
     /// <summary>Returns the exit code. Returns null, and changes nothing, if a queen or node takes only whole archives.</summary>
     public async Task<int?> TryRunAsync(IReadOnlyList<string> nodes, CancellationToken cancellation)
     {
@@ -50,7 +53,8 @@ internal sealed class RecordedPush(KubernetesClient client, string image, Archiv
             if (!await InstallAsync(node, source, stop)) Interlocked.Increment(ref failures);
         });
         if (failures == 0) return 0;
-        if (source is not null) Output.Error($"new containers run this version of {image}, and wait on a node until it can fetch it");
+        bool isRecordedForAll = source is not null && !SparesOtherNodes;
+        if (isRecordedForAll) Output.Error($"new containers run this version of {image}, and wait on a node until it can fetch it");
         return CommandContext.Failed;
     }
 
@@ -82,6 +86,7 @@ internal sealed class RecordedPush(KubernetesClient client, string image, Archiv
     private async Task<bool> InstallAsync(string node, string? source, CancellationToken cancellation)
     {
         string path = PathOf(node, blobs.Version) + (source is null ? "" : $"&from={Uri.EscapeDataString(source)}");
+        if (SparesOtherNodes) path += "&only=true";
         ApiAnswer answer = await client.SendAsync(HttpMethod.Post, path, null, KubernetesClient.Json, KubernetesClient.Json, cancellation);
         if (!answer.Ok || !_installed.Contains(node)) return ImageCommands.Tell(node, answer, source);
         Console.WriteLine($"{node} already has the image");
