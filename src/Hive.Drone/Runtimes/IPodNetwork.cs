@@ -28,6 +28,9 @@ public interface IPodNetwork
     /// <summary>Pods that are connected now.</summary>
     ImmutableArray<PodUid> Connected { get; }
 
+    /// <summary>Tells the namespace and name of a pod. The network lacks them for a pod that a release before 0.3.0 has connected.</summary>
+    void Identify(PodIdentity pod);
+
     /// <summary>
     /// Reserves an address for a pod's sandbox, before the sandbox starts. The same sandbox always
     /// gets the same address.

@@ -24,6 +24,8 @@ internal sealed class ProtectedPodNetwork(PodNetwork pods, PolicyEnforcer polici
 
     public ImmutableArray<PodUid> Connected => pods.Connected;
 
+    public void Identify(PodIdentity pod) => pods.Identify(pod);
+
     public OrderOutcome Reserve(SandboxSpec sandbox)
     {
         OrderOutcome reserved = pods.Reserve(sandbox);

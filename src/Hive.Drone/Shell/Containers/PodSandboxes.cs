@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Hive.Drone.Desired;
 using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
 
@@ -51,6 +52,7 @@ internal sealed class PodSandboxes(IContainerRuntime runtime, IPodNetwork? netwo
         ImmutableArray<PodUid> connected = network?.Connected ?? [];
         ImmutableArray<ObservedPod> pods = await runtime.ListOwnAsync(cancellation);
         if (network is null) return pods;
+        foreach (DesiredPod pod in Pods().Select(pod => pod.Desired).OfType<DesiredPod>()) network.Identify(ContainerSpecs.IdentityOf(pod));
         IEnumerable<PodUid> finished = Pods().Where(HasFinished).Select(pod => pod.Uid);
         IEnumerable<PodUid> holders = pods.Where(pod => pod.Sandbox is not null).Select(pod => pod.Uid).Except(finished);
         foreach (PodUid pod in connected.Except(holders)) network.Release(pod);
