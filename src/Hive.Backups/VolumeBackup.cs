@@ -15,6 +15,9 @@ internal sealed class VolumeBackup(BackupRepository repository, KubernetesClient
     /// <summary>The pods whose first hook has run and whose second has not, by UID, each with the failure of the first.</summary>
     private readonly Dictionary<string, (Pod Pod, string? Problem)> _prepared = [];
 
+    /// <summary>The pods whose volumes are copied although their first hook has failed, each with that failure.</summary>
+    private readonly List<(Pod Pod, string Problem)> _unprepared = [];
+
     private readonly NamespaceTurns _turns = new(() => new BackupOrder(live().Snapshot));
 
     /// <summary>The decision on each claim, by its UID.</summary>
@@ -124,7 +127,7 @@ internal sealed class VolumeBackup(BackupRepository repository, KubernetesClient
         // A copy without its hook is better than none in every backup. The backup still counts as incomplete.
         bool copiesAnyway = hook == BackupHooks.Before && command.IsOfVelero && _turns.EndOf(pod.Namespace) is null;
         if (!copiesAnyway) return $"{name} has failed: {problem}";
-        Problems.Add($"{name} has failed, so its volumes were copied as they are: {problem}");
+        _unprepared.Add((pod, $"{name} has failed, so its volumes were copied as they are: {problem}"));
         return null;
 
         Task<string?> Run(CancellationToken token) => BackupHooks.RunAsync(client, pod, command, token);
@@ -161,9 +164,18 @@ internal sealed class VolumeBackup(BackupRepository repository, KubernetesClient
         foreach (PersistentVolumeClaim claim in prepared.Select(facts => facts.Claim))
         {
             if (!copy.Results.TryGetValue(claim.Name, out var result)) NoteFailure(claim, end ?? copy.Failures[claim.Name]);
-            else Note(claim, result.Choice);
+            else Note(claim, WithFailedHook(claim, result.Choice));
             if (result.Copy is not null) Copies.Add(result.Copy);
         }
+    }
+
+    /// <summary>Marks a copy after a failed hook as a problem, so that it never makes a sound copy expire.</summary>
+    private BackupChoice WithFailedHook(PersistentVolumeClaim claim, BackupChoice choice)
+    {
+        string? problem = _unprepared.Find(one => Uses(one.Pod, claim)).Problem;
+        if (problem is null || choice.Entry.Outcome != ClaimOutcome.Copied) return choice;
+        string reason = choice.Entry.Reason.Length == 0 ? problem : $"{problem}; {choice.Entry.Reason}";
+        return choice with { Entry = choice.Entry with { Reason = reason, IsProblem = true } };
     }
 
     /// <summary>The volume may have moved since the backup began.</summary>
