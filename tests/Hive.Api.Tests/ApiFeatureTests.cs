@@ -37,6 +37,23 @@ public sealed class ApiFeatureTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("", true)]
+    [InlineData("?propagationPolicy=Background", false)]
+    public async Task Deleted_ReplicationController_warns_only_without_a_policy(string query, bool warns)
+    {
+        const string Controllers = Space + "/replicationcontrollers";
+        using var body = new StringContent("""
+            {"metadata":{"name":"r"},"spec":{"template":{"metadata":{"labels":{"a":"b"}},"spec":{"containers":[{"name":"c","image":"i"}]}}}}
+            """, Encoding.UTF8, "application/json");
+        using HttpResponseMessage created = await _api.Admin.PostAsync(Controllers, body);
+
+        using HttpResponseMessage deleted = await _api.Admin.DeleteAsync($"{Controllers}/r{query}");
+
+        Assert.Equal(HttpStatusCode.OK, deleted.StatusCode);
+        Assert.Equal(warns, $"{deleted.Headers}".Contains("set propagationPolicy=Background to remove them", StringComparison.Ordinal));
+    }
+
+    [Theory]
     [InlineData("not_valid", FormatLevel.Sessions)]
     [InlineData("valid", FormatLevel.Kubernetes34)]
     public async Task Dropped_field_gets_a_warning(string name, FormatLevel level)
