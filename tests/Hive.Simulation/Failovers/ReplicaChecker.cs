@@ -222,7 +222,8 @@ internal sealed class ReplicaChecker
         if (drone.Disk.Claims.Images.ByFolder.GetValueOrDefault(folder) is not { NewestWrites: { } writes } image) return;
 
         // Partners go on from their last common moment, which the offer names. A later snapshot may be of an undone branch.
-        SnapshotId? common = image.Snapshots.Keys.Where(snapshot => StatedMoments.Of(snapshot) == moment).MaxBy(snapshot => snapshot.Order);
+        IEnumerable<SnapshotId> whole = image.Snapshots.Where(one => one.Value.IsMarked).Select(one => one.Key);
+        SnapshotId? common = whole.Where(snapshot => StatedMoments.Of(snapshot) == moment).MaxBy(snapshot => snapshot.Order);
         if (record.Partners.Count > 0 && common is not null) writes = image.Snapshots[common].Writes;
         LedgerOf(folder).CheckStatement($"the offer \"{offer.Text}\"", moment, writes | Evidence.WritesThatQueensForgot);
     }
