@@ -69,6 +69,7 @@ public sealed class StandardFeatures(FeatureOptions options) : FeatureSet
         {
             Storage = server.Storage,
             LaterEpochs = registry.LaterEpochs,
+            ExpiredNodes = server.Credentials.ExpiredNodes,
         };
         var logs = new RunningLogs(server.Storage, server.Dialer, api.Time);
         registry.Endpoints.Add(new WhyEndpoint(troubles, survey, logs, server.Store, api.Limits, api.Time));

@@ -53,6 +53,30 @@ public sealed class OldClusterTests
         await Poll.UntilAsync(() => File.ReadAllText(folder.AuthorityFile) == renewed, "the queen takes the CA from the store");
     }
 
+    [Fact]
+    public async Task Drone_that_was_off_for_fourteen_months_is_named_with_its_certificate()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(queens: 1, drones: 1, nodeTimeout: "4s");
+        await cluster.StopAsync("drone-1");
+        var folder = new CertificateFolder(cluster.Pki);
+        using (CertificateAuthority authority = folder.LoadAuthorityWithKey())
+        {
+            var subject = new CertificateSubject(CertificateNames.UserOfNode("drone-1"), CertificateNames.Nodes, ["drone-1"]);
+            DateTimeOffset issued = DateTimeOffset.UtcNow.AddMonths(-14);
+            folder.Put("drone-1", authority.Issue(subject, CertificateUse.Client | CertificateUse.Server, issued));
+        }
+
+        // A drone that has joined has no key with which it could sign its own certificate.
+        File.Delete(folder.AuthorityKeyFile);
+        cluster.Start("drone-1");
+
+        await Poll.UntilAsync(async () =>
+        {
+            var answer = await cluster.Client.GetAsync("/hive/v1/why", CancellationToken.None);
+            return $"{answer.Body}".Contains("refuse the drone of node drone-1, because its certificate expired", StringComparison.Ordinal);
+        }, "the node's trouble names the certificate");
+    }
+
     private static string FileOf(TestCluster cluster) => Path.Combine(cluster.Folder, "cluster.json");
 
     private static void Found(TestCluster cluster, DateTimeOffset time)

@@ -13,6 +13,8 @@ public sealed class ClientCertificates(CertificateTrust trust, ApiLimits limits,
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Caller> _verified = new(StringComparer.Ordinal);
 
+    public ExpiredNodeCertificates ExpiredNodes { get; } = new(trust, time);
+
     /// <summary>
     /// Null if the certificate is not signed by a known authority, is not valid now, or is not for
     /// clients.
@@ -20,7 +22,9 @@ public sealed class ClientCertificates(CertificateTrust trust, ApiLimits limits,
     public Caller? Authenticate(X509Certificate2 certificate)
     {
         DateTime now = time.GetUtcNow().UtcDateTime;
-        if (now < certificate.NotBefore.ToUniversalTime() || now > certificate.NotAfter.ToUniversalTime()) return null;
+        bool hasExpired = now > certificate.NotAfter.ToUniversalTime();
+        if (hasExpired) ExpiredNodes.Note(certificate);
+        if (hasExpired || now < certificate.NotBefore.ToUniversalTime()) return null;
         string print = certificate.GetCertHashString(System.Security.Cryptography.HashAlgorithmName.SHA256);
         lock (_gate)
         {

@@ -17,12 +17,14 @@ internal sealed class CredentialSources : IDisposable
         People = new IdTokens(time, log);
         Browsers = new BrowserSessions(options.Limits, time);
         var certificates = new ClientCertificates(options.Tls.Trust, options.Limits, time);
+        ExpiredNodes = certificates.ExpiredNodes;
         Authenticator = new Authenticator(certificates, Tokens, Bootstrap, Removed, storage, store, People, Browsers, time);
     }
 
     public ServiceAccountTokens Tokens { get; }
     public BootstrapTokens Bootstrap { get; }
     public RemovedNodes Removed { get; }
+    public ExpiredNodeCertificates ExpiredNodes { get; }
     public IdTokens People { get; }
     public BrowserSessions Browsers { get; }
     public Authenticator Authenticator { get; }

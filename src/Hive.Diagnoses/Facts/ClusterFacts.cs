@@ -38,6 +38,9 @@ public sealed record ClusterFacts
 
     public IReadOnlyList<CertificateFacts> Certificates { get; init; } = [];
 
+    /// <summary>The nodes whose drones call with an expired certificate, each with the end of that certificate.</summary>
+    public IReadOnlyDictionary<string, DateTimeOffset> ExpiredNodes { get; init; } = new Dictionary<string, DateTimeOffset>();
+
     /// <summary>The background loops that keep failing.</summary>
     public IReadOnlyList<LoopFacts> FailingLoops { get; init; } = [];
 

@@ -69,6 +69,12 @@ internal static class NodeRule
     private static (string Cause, string Remedy) ExplainLoss(ClusterView cluster, Node node, NodeCondition? ready)
     {
         const string Check = "Check the machine and its network, and run `hive doctor` there.";
+        if (cluster.Facts.ExpiredNodes.TryGetValue(node.Name, out DateTimeOffset end))
+        {
+            return ($"the queens refuse the drone of node {node.Name}, because its certificate expired at {Time.From(end)}",
+                "Stop the drone, and run the line of a new `hive token create` on its machine. Its volumes stay. "
+                + "If the cluster file names the drone, copy its files from `hive certs` instead.");
+        }
         if (NodeShutdown.IsShownBy(node)) return ($"node {node.Name} was shut down", "Start the machine again.");
         if (ready?.Status != ConditionStatus.Unknown)
         {

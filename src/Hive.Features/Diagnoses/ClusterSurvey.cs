@@ -31,6 +31,8 @@ internal sealed class ClusterSurvey(
 
     public required LaterEpochs LaterEpochs { get; init; }
 
+    public required ExpiredNodeCertificates ExpiredNodes { get; init; }
+
     /// <summary>Returns no facts for a user who may not see the queens.</summary>
     public Task<ClusterFacts> ForAsync(Caller user, CancellationToken cancellation) =>
         authorizer.Decide(user, AccessRequest.ForPath("get", "/hive/v1/queens")).Allowed
@@ -76,6 +78,7 @@ internal sealed class ClusterSurvey(
             Disks = [.. readings.Select(DiskOf).OfType<DiskFacts>()],
             SlowDisks = [.. FindSlowDisks(readings)],
             Certificates = [AuthorityOf(options.Signer.AuthorityPem), .. readings.Select(CertificateOf).OfType<CertificateFacts>()],
+            ExpiredNodes = ExpiredNodes.Ends,
             FailingLoops = [.. readings.Where(one => one.IsCurrent).SelectMany(FailingLoopsOf)],
             FailingReceivers = [.. AlertRecords.LedgerOf(state).Failing.Select(one => (one.Name, one.Problem))],
             Rollback = RollbackNote.Find(Storage, state, queen.Status.Epoch),

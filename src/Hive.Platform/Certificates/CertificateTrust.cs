@@ -25,12 +25,16 @@ public sealed class CertificateTrust(X509Certificate2Collection authorities, Tim
 
     /// <summary>Checks a certificate for a purpose.</summary>
     /// <returns>Null if it is trusted, otherwise the reason why not.</returns>
-    public string? Problem(X509Certificate2? shown, CertificatePurpose purpose)
+    public string? Problem(X509Certificate2? shown, CertificatePurpose purpose) => ProblemAt(_time.GetUtcNow(), shown, purpose);
+
+    /// <summary>As <see cref="Problem"/>, for another time than now.</summary>
+    public string? ProblemAt(DateTimeOffset when, X509Certificate2? shown, CertificatePurpose purpose)
     {
         if (shown is null) return "the other side sent no certificate";
 #pragma warning disable RS0030 // The one check of the cluster's own certificates.
         using var chain = new X509Chain { ChainPolicy = PolicyFor(purpose) };
 #pragma warning restore RS0030
+        chain.ChainPolicy.VerificationTime = when.UtcDateTime;
         chain.Build(shown);
         return Judge(shown, chain, purpose);
     }
