@@ -42,6 +42,19 @@ public sealed class BlameTests
     }
 
     [Fact]
+    public void New_image_is_blamed_after_a_clock_was_ahead()
+    {
+        const int Ahead = 7200;
+        Start();
+        // The times in the history never go back, so the change has a time that has not come yet.
+        _world.Pass(Ahead);
+        _world.Deploy("web", "b", Spec("web:2"));
+        _world.Pass(-Ahead);
+        Crash("b", Spec("web:2"));
+        Assert.Equal("ada changed its image from web:1 to web:2", _world.Later().Since?.Text);
+    }
+
+    [Fact]
     public void Undo_of_a_second_wrong_image_leads_to_the_one_that_works()
     {
         Start();

@@ -140,6 +140,8 @@ internal sealed class TemplateSearch
     /// <summary>True if all failing pods are older than the template. An undo would then take back what may be the repair.</summary>
     private bool IsOutdated() =>
         _inquiry.Trouble is { Workload: not null } trouble && _inquiry.Changed(trouble.Subject, IsOfPods) is { } last
+        // After a clock was ahead, changes have a time that has not come yet. It does not show whether they followed the pods.
+        && last.Entry.Time <= _inquiry.Cluster.Now + Skew
         && Time.From(last.Entry.Time - Skew) > trouble.Pods.Max(pod => pod.Metadata.CreationTimestamp);
 
     private bool IsOfPods(FieldChange change) =>
