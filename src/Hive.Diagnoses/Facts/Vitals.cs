@@ -124,10 +124,10 @@ public static class Vitals
     public static Vital OfAuthority(string title, TimeSpan left, TimeSpan life)
     {
         const string Renew = "run `hive certs --renew-authority` on a queen that has ca.key, and make new kubeconfigs for other machines";
-        const string Effect = "kubectl and pods then refuse the API";
+        const string Effect = "clients and pods then refuse the API";
         if (left <= TimeSpan.Zero)
         {
-            string found = $"{title} expired {Words.Span(-left)} ago, so kubectl and pods refuse the API";
+            string found = $"{title} expired {Words.Span(-left)} ago, so clients and pods refuse the API";
             return new("cluster-certificate", Severity.Failure, "its certificate has expired", found, Renew);
         }
         bool endsSoon = left < AuthorityNotice && left < life / 3;
