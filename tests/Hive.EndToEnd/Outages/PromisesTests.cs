@@ -97,5 +97,18 @@ public sealed class PromisesTests
         Assert.Equal(broken, table.Add(new Situations.Pause(), Role.Leader, cost).Count);
     }
 
+    [Theory]
+    [InlineData(Trouble.PowerOff, 2, 110, true)]
+    [InlineData(Trouble.PowerOff, 134, 110, false)]
+    [InlineData(Trouble.PowerOff, 2, 300, false)]
+    [InlineData(Trouble.Unplugged, 2, 110, false)]
+    public void Drone_may_end_on_a_read_only_disk_only_by_refusing_its_start(Trouble before, int exitCode, int second, bool isAllowed)
+    {
+        Fault[] faults = [new(before, 1, Seconds(90, 99)), new(Trouble.DiskReadOnly, 1, Seconds(100, 200))];
+        var crash = new Harm(HarmKind.Crash, 1, Seconds(second, second), $"its drone ended with {exitCode}");
+
+        Assert.Equal(isAllowed, new Promises(faults, Runtime.Process).Allow(crash));
+    }
+
     private static Period Seconds(int from, int until) => new(TimeSpan.FromSeconds(from), TimeSpan.FromSeconds(until));
 }

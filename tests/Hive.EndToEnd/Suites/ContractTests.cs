@@ -116,6 +116,8 @@ public sealed class ContractTests
     [InlineData("suite shop --steps drain+reboot", "use `suite mixed`")]
     [InlineData("suite shop --seed 1 --seed 2", "exactly one value")]
     [InlineData("suite shop --minutes soon", "needs a number of minutes")]
+    [InlineData("suite shop --minutes 0", "above 0")]
+    [InlineData("suite shop drain --round 2", "there is no round 2")]
     [InlineData("suite shop --count 3", "--count is not an option of shop")]
     [InlineData("suite standby drain --count 3", "--count is not an option of named steps")]
     [InlineData("suite mixed --steps shop/upgrade+outages/pause", "shop/upgrade runs only alone")]

@@ -11,6 +11,9 @@ internal abstract record Step(string Name)
     /// <summary>True if the next step needs a new cluster.</summary>
     public bool UsesUpCluster { get; init; }
 
+    /// <summary>A line for the help of its suite. Null if the name says enough.</summary>
+    public virtual string? Description => null;
+
     /// <summary>The words that may follow the name after a colon.</summary>
     public virtual IReadOnlyList<string> Variants => [];
 

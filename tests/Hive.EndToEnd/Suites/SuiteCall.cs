@@ -29,8 +29,10 @@ internal sealed partial class SuiteCall
         if (HasNamedSteps) Refuse("named steps", suite.PlanOptions);
         Rounds = HasNamedSteps ? ReadRounds(names) : suite.Plan(this);
         if (Get(SuiteOptions.Round) is { } number) Rounds = Rounds.Skip(number - 1).Take(1);
+        if (!Rounds.Any()) throw new FormatException($"there is no round {Get(SuiteOptions.Round)}");
 
         double? minutes = Get(SuiteOptions.Minutes) ?? (HasNamedSteps ? null : suite.UsualMinutes(this));
+        if (minutes == 0) throw new FormatException("--minutes needs a number above 0");
         Limit = minutes is null ? TimeSpan.MaxValue : TimeSpan.FromMinutes(minutes.Value);
         ShrinkLimit = TimeSpan.FromMinutes(Get(SuiteOptions.ShrinkMinutes) ?? (HasNamedSteps ? 0 : UsualShrinkMinutes));
     }

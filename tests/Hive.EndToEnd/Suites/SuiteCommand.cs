@@ -115,7 +115,10 @@ internal static class SuiteCommand
     {
         string plans = string.Concat(suite.Plans.Select(plan => $"|{plan}"));
         IEnumerable<string> options = SuiteCall.OptionsOf(suite).Select(option => $"  {option.Name,-18}{option.Description}");
-        return $"usage: ./test suite {suite.Name} [STEP...{plans}] [OPTION...]\n{string.Join('\n', options)}\n\n{Describe(suite)}\n"
+        string steps = suite.Steps.All(step => step.Description is not null)
+            ? string.Join('\n', suite.Steps.Select(step => $"  {step.Name,-26}{step.Description}"))
+            : Describe(suite);
+        return $"usage: ./test suite {suite.Name} [STEP...{plans}] [OPTION...]\n{string.Join('\n', options)}\n\n{steps}\n"
             + $"It needs root and {string.Join(", ", suite.Programs)}. HIVE_PROGRAM names another program to test.";
     }
 

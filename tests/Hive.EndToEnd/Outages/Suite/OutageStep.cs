@@ -12,6 +12,8 @@ internal sealed record OutageStep(Situation Situation) : MixableStep(Situation.N
     public static IReadOnlyList<OutageStep> All { get; } =
         [.. Situation.All.Select(one => new OutageStep(one) { Company = one.MayBeCombined ? Company.Any : Company.None })];
 
+    public override string Description => $"{Situation.UsualLength.TotalSeconds,3} s  {Situation.Description}";
+
     public override IReadOnlyList<string> Variants => [.. Enum.GetValues<Role>().Select(Roles.Name)];
 
     public override bool MayFailOrders => true;

@@ -32,8 +32,7 @@ public sealed class Promises(IReadOnlyList<Fault> suffered, Runtime runtime)
         HarmKind.Restart => Has(harm, harm.Machine, [DiskFull, .. StopPods]),
         HarmKind.FailedJobPod => Has(harm, harm.Machine, StopPods) || MayEvict(harm),
         HarmKind.Replacement => MayEvict(harm),
-        HarmKind.Crash => Has(harm, harm.Machine, DiskReadOnly)
-            && harm.Detail.StartsWith($"its {Machine.Queen} ", StringComparison.Ordinal),
+        HarmKind.Crash => IsQueenOnReadOnlyDisk(harm) || IsRefusedStart(harm),
         _ => false,
     };
 
@@ -63,6 +62,19 @@ public sealed class Promises(IReadOnlyList<Fault> suffered, Runtime runtime)
 
     /// <summary>Docker stops all containers when it starts after a crash.</summary>
     private Trouble[] StopPods => runtime == Runtime.Docker ? [PowerOff, EngineKilled] : [PowerOff];
+
+    private bool IsQueenOnReadOnlyDisk(Harm crash) =>
+        Has(crash, crash.Machine, DiskReadOnly) && crash.Detail.StartsWith($"its {Machine.Queen} ", StringComparison.Ordinal);
+
+    /// <summary>A drone that runs must outlive a read-only disk. One that has to start on such a disk says so, and ends with 2.</summary>
+    private bool IsRefusedStart(Harm crash)
+    {
+        Fault[] earlier = [.. suffered.Where(fault => fault.Machine == crash.Machine && fault.During.From <= crash.During.From)];
+        IEnumerable<Period> readOnly = earlier.Where(fault => fault.Trouble == DiskReadOnly && fault.Parts.HasFlag(Parts.Drone))
+            .Select(WithRecovery).Where(period => period.Overlaps(crash.During));
+        IEnumerable<Period> starts = earlier.Where(fault => fault.Trouble is PowerOff or DroneKilled or DroneStopped).Select(WithRecovery);
+        return crash.Detail == $"its {Machine.Drone} ended with 2" && readOnly.Any(period => starts.Any(period.Overlaps));
+    }
 
     private bool MayEvict(Harm harm) => Has(harm, harm.Machine, DiskFull, ShuttingDown)
         || Recent(harm, NotReady).Any(fault => fault.Machine == harm.Machine && fault.During.Until - fault.During.From > Toleration);

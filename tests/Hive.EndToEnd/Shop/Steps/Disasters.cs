@@ -32,6 +32,7 @@ internal static partial class Disasters
             if (machine.Node == database) owner.LostTimes.Add((saved, Period.Now));
             await rack.ReinstallAsync(machine);
             await Upkeep.UntilMissedAsync(owner, machine);
+            await UntilSilentAsync(rack, machine);
             await FollowAdviceAsync(owner);
         });
         await rack.LoadImagesAsync(machine);
@@ -80,6 +81,13 @@ internal static partial class Disasters
         Assert.True(backup.Error.Length == 0, $"the backup has warnings: {backup.All}");
         return start;
     }
+
+    /// <summary>Other nodes can report a node before its time-out. Only a silent one may be lost for good.</summary>
+    private static Task UntilSilentAsync(Rack rack, Machine machine) => Wait.UntilAsync(async () =>
+    {
+        JsonNode? node = await rack.View.GetAsync($"/api/v1/nodes/{machine.Node}");
+        return $"{node?.Condition("Ready")?["status"]}" == "Unknown" ? null : $"{machine.Node} is not silent";
+    }, default);
 
     private static async Task FollowAdviceAsync(Owner owner)
     {

@@ -10,7 +10,8 @@ using StandbyRecord = Hive.Objects.StandbyRecord;
 namespace Hive.EndToEnd.Suites;
 
 /// <summary>Plays steps of all suites beside the shop. After each round, the visitor and the databases judge.</summary>
-internal sealed class MixedRun(BedContext context) : ShopBed(context, OptionsOf(context))
+/// <param name="noteDisturbance">Gets a line for each step that has needed its healing.</param>
+internal sealed class MixedRun(BedContext context, Action<string> noteDisturbance) : ShopBed(context, OptionsOf(context))
 {
     /// <summary>With this, about half of the timed faults end before their node is missed.</summary>
     private const string NodeTimeout = "15s";
@@ -64,7 +65,7 @@ internal sealed class MixedRun(BedContext context) : ShopBed(context, OptionsOf(
             Context.Say($"{move} begins");
             int faults = Rack.BegunFaults;
             TimeSpan begun = Period.Now;
-            running.Add(TryAsync(move));
+            running.Add(TryAsync(move, round));
             await Poll.UntilAsync(() => Rack.BegunFaults > faults || Period.Now - begun > LongestLead, "the step is under way");
         }
         foreach (Move disturbed in (await Task.WhenAll(running)).OfType<Move>())
@@ -77,7 +78,7 @@ internal sealed class MixedRun(BedContext context) : ShopBed(context, OptionsOf(
     }
 
     /// <summary>Returns the move if it needs its healing.</summary>
-    private async Task<Move?> TryAsync(Move move)
+    private async Task<Move?> TryAsync(Move move, Round round)
     {
         try
         {
@@ -87,6 +88,7 @@ internal sealed class MixedRun(BedContext context) : ShopBed(context, OptionsOf(
         catch (Exception failure) when (MayBeDisturbed(move) && failure is not (UnmetNeedException or OperationCanceledException))
         {
             Context.Say($"{move} is disturbed, and will be healed: {failure.Message}");
+            noteDisturbance($"disturbed in {round}: {move}: {failure.Message.Split('\n')[0]}");
             return move;
         }
     }

@@ -11,6 +11,8 @@ internal sealed class MixedSuite() : SeededSuite("mixed", "the steps of the othe
             .Where(suite => suite.Steps.Any(step => step is MixableStep)).OrderBy(suite => suite.Name, StringComparer.Ordinal),
     ];
 
+    private readonly List<string> _disturbances = [];
+
     public override IReadOnlyList<Step> Steps => field ??=
     [
         .. from suite in _sources
@@ -39,5 +41,8 @@ internal sealed class MixedSuite() : SeededSuite("mixed", "the steps of the othe
         return steps.Count(step => CompanyOf(step) == Company.Faults) > 1 ? "all but one of these must be steps of the outages" : null;
     }
 
-    public override TestBed CreateBed(BedContext context) => new MixedRun(context);
+    public override TestBed CreateBed(BedContext context) => new MixedRun(context, _disturbances.Add);
+
+    /// <summary>A step may fail beside a fault for a reason of its own, so the reader gets each such case.</summary>
+    public override IEnumerable<string> Summary() => _disturbances;
 }
