@@ -9,6 +9,7 @@ internal static class Program
 {
     private static int Main(string[] args)
     {
+        if (args is ["mutants", .. var words]) return KnownBugs.MutantsCommand.Run(words);
         var arguments = Arguments.Parse(args);
         if (arguments is null)
         {
