@@ -11,16 +11,12 @@ switch (args)
     case ["sample", var program, var name, .. var rest] when File.Exists(program) && Sample.IsFreeName(name) && rest is [] or [Recovered]:
         Console.WriteLine(await SampleMaker.MakeAsync(Path.GetFullPath(program), name, isRecovered: rest is [Recovered]));
         return 0;
-    // ./test long builds the last release ahead of the tests, which have no network.
-    case ["last"]:
-        Console.WriteLine(await Programs.OfAsync(Programs.Last));
-        return 0;
     default:
         await Console.Error.WriteLineAsync($"""
-            usage: ./test upgrade [SCENE...]     SCENE: {string.Join(", ", UpgradeCommand.Scenes.Keys)}
-                   ./test sample PROGRAM NAME    PROGRAM must exist. NAME has letters, digits and dashes, and is not taken:
-                                                 {string.Join(", ", Sample.Names)}
-                                                 With {Recovered} at the end, the cluster first goes through `hive recover`.
+            usage: ./test suite upgrade [SCENE...]     SCENE: {string.Join(", ", UpgradeCommand.Scenes.Keys)}
+                   ./test suite sample PROGRAM NAME    PROGRAM must exist. NAME has letters, digits and dashes, and is not taken:
+                                                       {string.Join(", ", Sample.Names)}
+                                                       With {Recovered} at the end, the cluster first goes through `hive recover`.
             {TestRun.ProgramVariable} names a program to test in place of this build.
             """);
         return Misuse;

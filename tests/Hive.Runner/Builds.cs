@@ -11,7 +11,7 @@ internal sealed class Builds(Request request, Commands commands, Results results
 
     public static readonly string Delays = LibraryOf("delays");
 
-    private const string Native = "the native build";
+    private const string Native = "the native build", ReleaseScript = "tests/Hive.Releases/release";
 
     /// <summary>The exit code of <c>tools/checks/check</c> if its program is not installed.</summary>
     private const int NotInstalled = 3;
@@ -44,8 +44,15 @@ internal sealed class Builds(Request request, Commands commands, Results results
     }
 
     /// <summary>Builds the last release for the test of the upgrade, unless an earlier run did.</summary>
-    public Task<bool> BuildLastReleaseAsync() => BuildAsync("the build of the last release",
-        [.. Collector, Path.Combine(Managed, "bin", "Hive.Releases", "release", "Hive.Releases"), "last"]);
+    public Task<bool> BuildLastReleaseAsync() => BuildAsync("the build of the last release", [.. Collector, ReleaseScript, "last"]);
+
+    /// <summary>Builds the tests of the last release, unless an earlier run did. Returns the folder of its sources, or null.</summary>
+    public async Task<string?> BuildLastReleaseTestsAsync()
+    {
+        const string Name = "the build of the last release with its tests";
+        bool isBuilt = await BuildAsync(Name, [.. Collector, ReleaseScript, "last", "tests"]);
+        return isBuilt ? File.ReadLines(LogOf(Name)).Last() : null;
+    }
 
     public async Task<bool> BuildDelaysAsync()
     {

@@ -7,7 +7,7 @@ internal static class Program
     {
         if (Request.Parse(words) is not { } request)
         {
-            await Console.Error.WriteLineAsync($"./test does not know \"{string.Join(' ', words)}\". tests/README.md lists its commands.");
+            await Console.Error.WriteLineAsync($"./test does not know \"{string.Join(' ', words)}\". `./test --help` lists its commands.");
             return 2;
         }
         using FileStream? alone = TryLock();
@@ -18,7 +18,14 @@ internal static class Program
         var run = new Run(request, commands, results);
         await run.ExecuteAsync();
 
-        var report = new Report(request, results.Parts, isSkippingAllowed: run.IsSkippingAllowed);
+        IReadOnlyList<Part> parts = results.Parts;
+        if (request.Mode == Mode.LastRelease)
+        {
+            var corrected = new CorrectedResults(await File.ReadAllLinesAsync(CorrectedResults.File));
+            parts = corrected.Judge(parts, isWholeRun: !request.IsFiltered);
+            Commands.Say($"the failures that {CorrectedResults.File} lists count as passed");
+        }
+        var report = new Report(request, parts, isSkippingAllowed: run.IsSkippingAllowed);
         report.Write(Console.Out, Commands.Elapsed);
         // Further words may have left tests out.
         if (report.IsGreen && request.Words.Count == 0) GreenMark.Write(request.Logs, sources);

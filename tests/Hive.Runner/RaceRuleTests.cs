@@ -107,10 +107,12 @@ public sealed class RaceRuleTests
         Assert.True(!allowed.Except(users).Any(), $"These files need no exception any more: {string.Join(", ", allowed.Except(users))}");
     }
 
-    private static string FindTests()
+    private static string FindTests() => Path.Combine(Repository(), "tests");
+
+    internal static string Repository()
     {
         var folder = new DirectoryInfo(AppContext.BaseDirectory);
         while (!File.Exists(Path.Combine(folder.FullName, "Hive.sln"))) folder = folder.Parent!;
-        return Path.Combine(folder.FullName, "tests");
+        return folder.FullName;
     }
 }

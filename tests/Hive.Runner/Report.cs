@@ -9,6 +9,10 @@ internal sealed class Report(Request request, IReadOnlyList<Part> parts, bool is
 
     public bool IsGreen => Count(Outcome.Failed) == 0 && (isSkippingAllowed || Count(Outcome.Skipped) == 0);
 
+    private string LongTestsAdvice => request.Mode == Mode.LastRelease
+        ? $"`--filter {TestRun.Length}={TestRun.Minutes}` runs them."
+        : "`./test suite long` runs them.";
+
     public static string Minutes(TimeSpan time) => $"{(int)time.TotalMinutes}:{time.Seconds:00}";
 
     public void Write(TextWriter to, TimeSpan took)
@@ -21,7 +25,8 @@ internal sealed class Report(Request request, IReadOnlyList<Part> parts, bool is
             to.WriteLine($"skipped: {test.Name} ({test.Detail})");
         }
         if (!isSkippingAllowed && Count(Outcome.Skipped) > 0) to.WriteLine("A skipped test fails this run.");
-        if (request.WithoutLongTests.Length > 0) to.WriteLine("\nThe longest tests of clusters did not run. `./test long` runs them.");
+        if (request.Draws) to.WriteLine("\nOf the longest tests of clusters, only the drawn ones ran. `./test suite long` runs all.");
+        else if (request.WithoutLongTests.Length > 0) to.WriteLine($"\nThe longest tests of clusters did not run. {LongTestsAdvice}");
         if (request.Mode == Mode.Quick) WriteLeftOut(to);
         to.WriteLine();
         to.WriteLine($"{Count(Outcome.Passed)} passed, {Count(Outcome.Failed)} failed, {Count(Outcome.Skipped)} skipped");

@@ -14,6 +14,12 @@ internal enum Mode
     Rest,
 
     Lint,
+
+    /// <summary>Only the <see cref="DrawnRun"/>, which <see cref="Rest"/> ends with.</summary>
+    Drawn,
+
+    /// <summary>The tests of the last release, on the program of this build.</summary>
+    LastRelease,
 }
 
 /// <summary>The arguments of <c>./test</c>.</summary>
@@ -28,15 +34,30 @@ internal sealed record Request(Mode Mode, IReadOnlyList<string> Words)
     /// <summary>Whether this is <c>./test long</c>, which also builds the last release.</summary>
     public bool IsLong { get; private init; }
 
-    public bool IsNative => Mode is Mode.Full or Mode.Rest;
+    /// <summary>The hash that chooses in a <see cref="DrawnRun"/>. Null for that of the present commit.</summary>
+    public string? Commit { get; private init; }
+
+    /// <summary>The most test hosts at once. Null lets the machine's CPUs decide.</summary>
+    public int? Hosts { get; private init; }
+
+    public bool IsNative => Mode is Mode.Full or Mode.Rest or Mode.Drawn or Mode.LastRelease;
+
+    public bool Draws => Mode is Mode.Rest or Mode.Drawn;
 
     public bool IsFiltered => Words.Any(word => word.StartsWith("--filter", StringComparison.Ordinal));
 
     /// <summary>The further arguments with which <c>dotnet test</c> leaves out the long tests, unless the caller has chosen tests.</summary>
-    public string[] WithoutLongTests => Mode != Mode.Lint && !IsFiltered ? ["--filter", $"{TestRun.Length}!={TestRun.Minutes}"] : [];
+    public string[] WithoutLongTests =>
+        Mode is Mode.Lint or Mode.Drawn || IsFiltered ? [] : ["--filter", $"{TestRun.Length}!={TestRun.Minutes}"];
 
     /// <summary>The folder for the logs and results of this run.</summary>
     public string Logs => LogsOf(Mode == Mode.Rest ? Mode.Full : Mode) + (IsDelayed ? "-races" : "");
+
+    private static string OnlyLongTests => $"{TestRun.Length}={TestRun.Minutes}";
+
+    /// <summary>The long tests of these classes, for a <see cref="DrawnRun"/>.</summary>
+    public static Request OfLongTests(IEnumerable<string> classes) =>
+        new(Mode.Drawn, ["--filter", $"{OnlyLongTests}&({string.Join('|', classes.Select(name => $"FullyQualifiedName~{name}."))})"]);
 
     public static string LogsOf(Mode mode) => Path.Combine("artifacts", "test-logs", mode.ToString().ToLowerInvariant());
 
@@ -47,9 +68,16 @@ internal sealed record Request(Mode Mode, IReadOnlyList<string> Words)
         {
             ["fast", .. var rest] => new(Mode.Quick, rest),
             ["full", .. var rest] => new(Mode.Full, rest),
-            ["races", .. var rest] => Parse(rest) is { Mode: not (Mode.Lint or Mode.Rest) } run ? run with { IsDelayed = true } : null,
-            ["long"] => new(Mode.Full, ["--filter", $"{TestRun.Length}={TestRun.Minutes}"]) { IsLong = true },
+            ["races", .. var rest] => Parse(rest) is { Mode: Mode.Quick or Mode.Chosen or Mode.Full } run
+                ? run with { IsDelayed = true }
+                : null,
+            ["long"] => new(Mode.Full, ["--filter", OnlyLongTests]) { IsLong = true },
             ["rest"] => new(Mode.Rest, []),
+            ["drawn"] => new(Mode.Drawn, []),
+            ["drawn", var commit] => new(Mode.Drawn, []) { Commit = commit },
+            ["last-release", "--hosts", var count, .. var rest] =>
+                int.TryParse(count, out int hosts) && hosts > 0 ? new(Mode.LastRelease, rest) { Hosts = hosts } : null,
+            ["last-release", .. var rest] => new(Mode.LastRelease, rest),
             ["lint", ..] => new(Mode.Lint, []),
             [] or [['-', ..], ..] => new(Mode.Quick, words),
             _ => null,
@@ -66,6 +94,7 @@ internal sealed record Request(Mode Mode, IReadOnlyList<string> Words)
     }
 
     /// <summary>The command that runs one test method again.</summary>
-    public string RepeatCommand(string method) =>
-        $"./test {(IsDelayed ? "races " : "")}{(IsNative ? "full " : "")}--filter {ByName}{method}";
+    public string RepeatCommand(string method) => Mode == Mode.LastRelease
+        ? $"./test suite last-release --filter {ByName}{method}"
+        : $"./test {(IsDelayed ? "races " : "")}{(IsNative ? "full " : "")}--filter {ByName}{method}";
 }

@@ -25,6 +25,12 @@ internal sealed class Run(Request request, Commands commands, Results results)
             return;
         }
 
+        if (request.Mode == Mode.LastRelease)
+        {
+            await RunLastReleaseAsync();
+            return;
+        }
+
         string[] ignored = [.. ShellVariables.Names().Where(ShellVariables.ChangesTests)];
         if (ignored.Length > 0 && !request.IsFiltered) Commands.Say($"these count only with --filter: {string.Join(", ", ignored)}");
         if (request.IsDelayed && !await _builds.BuildDelaysAsync()) return;
@@ -47,18 +53,39 @@ internal sealed class Run(Request request, Commands commands, Results results)
     {
         if (request.Mode == Mode.Rest) projects = projects.ConvertAll(TakeOverQuickResults);
         projects.RemoveAll(project => project.Remainder is { Methods: [] });
-        Task checks = request.IsFiltered ? Task.CompletedTask : CheckSourcesAsync(installed);
-        Task release = request.IsLong ? _builds.BuildLastReleaseAsync() : Task.CompletedTask;
+        Task checks = CheckAndBuildReleaseAsync(installed);
         if (!Commands.IsOnPath("gcc")) await installed;
         bool isNative = Commands.IsOnPath("gcc");
         if (!isNative) _builds.SkipNative("needs gcc; the managed program is tested instead");
         Task<bool> built = isNative ? _builds.BuildNativeAsync() : Task.FromResult(true);
-        await Task.WhenAll(installed, checks, release, built);
+        await Task.WhenAll(installed, checks, built);
         if (!await built) return;
 
         // The installation may bring the program ip, without which the hosts have no namespaces.
         Hosts hosts = await Hosts.CreateAsync(request, commands, results);
-        await hosts.RunAsync(projects, 2 * Processors, isNative ? Builds.NativeProgram : null);
+        string? program = isNative ? Builds.NativeProgram : null;
+        if (request.Mode != Mode.Drawn) await hosts.RunAsync(projects, 2 * Processors, program);
+        if (request.Draws) await new DrawnRun(request, commands, results).ExecuteAsync(2 * Processors, program);
+    }
+
+    /// <summary>The native compiler takes longer than the checks, so the release gets a CPU that would be idle.</summary>
+    private async Task CheckAndBuildReleaseAsync(Task installed)
+    {
+        if (!request.IsFiltered && request.Mode != Mode.Drawn) await CheckSourcesAsync(installed);
+        if (request.IsLong || request.Draws) await _builds.BuildLastReleaseAsync();
+    }
+
+    /// <summary>Runs those projects of the last release that start Hive's program. They get the program of this build.</summary>
+    private async Task RunLastReleaseAsync()
+    {
+        await InstallAsync();
+        if (await _builds.BuildLastReleaseTestsAsync() is not { } sources) return;
+        bool isProgramGiven = !TestRun.IsHiveBesideTests;
+        if (!isProgramGiven && !await _builds.BuildNativeAsync()) return;
+
+        List<TestProject> projects = request.Choose(TestProject.FindAll(sources).FindAll(project => project.StartsHive));
+        Hosts hosts = await Hosts.CreateAsync(request, commands, results);
+        await hosts.RunAsync(projects, request.Hosts ?? 2 * Processors, isProgramGiven ? TestRun.Hive : Builds.NativeProgram);
     }
 
     private async Task CheckSourcesAsync(Task installed)

@@ -11,7 +11,10 @@ internal sealed record TestProject(string Name, bool StartsHive)
         "Hive.Jepsen.Tests", "Hive.Scenarios", "Hive.Fuzz", "Hive.Tests",
     ];
 
-    public string Folder => Path.Combine(Builds.Managed, "bin", Name, "release");
+    /// <summary>The folder with the sources that the project is built from.</summary>
+    public string Root { get; private init; } = ".";
+
+    public string Folder => Path.Combine(Root, Builds.Managed, "bin", Name, "release");
 
     /// <summary>A full run tests the native executable, and the drone's runtimes take other paths as root.</summary>
     public bool DiffersInFullRun() => Name == "Hive.Drone.Tests" || (StartsHive && StartsHiveInQuickRun());
@@ -23,16 +26,16 @@ internal sealed record TestProject(string Name, bool StartsHive)
     public bool KeepsDataInMemory => StartsHive && Name != "Hive.Jepsen.Tests";
 
     /// <summary>All test projects except Hive.Peers, which has a command of its own.</summary>
-    public static List<TestProject> FindAll() =>
+    public static List<TestProject> FindAll(string root = ".") =>
     [
-        .. from folder in Directory.GetDirectories("tests")
+        .. from folder in Directory.GetDirectories(Path.Combine(root, "tests"))
            let name = Path.GetFileName(folder)
            let file = Path.Combine(folder, name + ".csproj")
            where File.Exists(file) && name != "Hive.Peers"
            let text = File.ReadAllText(file)
            where text.Contains("<IsTestProject>true", StringComparison.Ordinal)
            orderby (uint)Array.IndexOf(Slowest, name), name
-           select new TestProject(name, text.Contains("/Hive.csproj", StringComparison.Ordinal)),
+           select new TestProject(name, text.Contains("/Hive.csproj", StringComparison.Ordinal)) { Root = root },
     ];
 
     /// <summary>Searches the sources for the attribute, without which a class cannot start Hive in the quick run.</summary>

@@ -139,6 +139,9 @@ public sealed class VerdictTests
     [InlineData("lint", "Lint")]
     [InlineData("races", "Quick")]
     [InlineData("races --filter X", "Chosen")]
+    [InlineData("drawn 75ec1ccf", "Drawn")]
+    [InlineData("last-release --hosts 1 --filter X", "LastRelease")]
+    [InlineData("last-release --hosts 0", null)]
     [InlineData("races lint", null)]
     [InlineData("ful", null)]
     public void Words_choose_the_mode(string words, string? mode) =>

@@ -93,7 +93,7 @@ internal static class InstalledUpgrades
         Assert.Equal(before, await cluster.KeptDigestAsync(1));
     }
 
-    private static async Task ToNativeAsync(UpgradeCluster cluster, bool raisesLevel)
+    public static async Task ToNativeAsync(UpgradeCluster cluster, bool raisesLevel)
     {
         Assert.False(ChangedProgram.IsManaged, "an upgrade sends one file; set HIVE_PROGRAM to a native program");
         string digest = await cluster.BuildAsync();
@@ -136,7 +136,7 @@ internal static class InstalledUpgrades
         return Path.Combine(folder.Must().Output.Trim(), "hive");
     }
 
-    private static async Task<string> FindReleaseAsync()
+    public static async Task<string> FindReleaseAsync()
     {
         if (Environment.GetEnvironmentVariable($"HIVE_RELEASE_{Release}") is { Length: > 0 } given) return given;
         string script = Path.Combine(Tool.Repository, "tests", "Hive.Releases", "release");

@@ -1,0 +1,67 @@
+using System.Globalization;
+
+namespace Hive.Runner;
+
+/// <summary>
+/// The last part of CI: the upgrade from the last release, the simulator's coverage, and the long tests
+/// and mutants that the commit's hash has drawn.
+/// </summary>
+internal sealed class DrawnRun(Request request, Commands commands, Results results)
+{
+    /// <summary>The simulator checks its coverage from this many seeds on.</summary>
+    private const string SeedsForCoverage = "100";
+
+    private static readonly string Simulator = Path.Combine(Builds.Managed, "bin", "Hive.Simulation", "release", "Hive.Simulation");
+
+    /// <param name="program">The program under test.</param>
+    public async Task ExecuteAsync(int hosts, string? program)
+    {
+        string commit = request.Commit ?? await FindCommitAsync();
+        List<Lot> longTests = Lots.LongTests(".").FindAll(lot => lot.Name != Lots.Upgrade);
+        string[] classes = [Lots.Upgrade, .. Draw.Choose(commit, longTests, Lots.SecondsForLongTests).Select(lot => lot.Name)];
+        string[] mutants = [.. Draw.Choose(commit, Lots.Mutants("."), Lots.SecondsForMutants).Select(lot => lot.Name)];
+        Commands.Say($"the commit has drawn these checks. To repeat all of them: ./test suite drawn {commit}");
+        foreach (string name in classes) Console.WriteLine($"   ./test full --filter FullyQualifiedName~{name}");
+        Console.WriteLine($"   ./test mutants {string.Join(' ', mutants)}");
+
+        // The simulator follows the clusters, because a starved cluster misses its deadlines.
+        await RunLongTestsAsync(classes, hosts, program);
+        await SimulateAsync("the coverage of pods", ["--scenario", "pods", "--seeds", SeedsForCoverage, "--keep-going"]);
+        string minutes = (Lots.SecondsForMutants / 60).ToString(CultureInfo.InvariantCulture);
+        await SimulateAsync("the drawn mutants", ["mutants", .. mutants, "--minutes", minutes]);
+    }
+
+    private async Task<string> FindCommitAsync() =>
+        (await commands.RunAsync(Path.Combine(request.Logs, "head.log"), ["git", "rev-parse", "HEAD"])).LastLines(1);
+
+    private async Task RunLongTestsAsync(string[] classes, int hosts, string? program)
+    {
+        Request chosen = Request.OfLongTests(classes);
+        if (chosen.Logs != request.Logs && Directory.Exists(chosen.Logs)) Directory.Delete(chosen.Logs, recursive: true);
+        Directory.CreateDirectory(chosen.Logs);
+        static bool IsIn(string name, string outer) => name.StartsWith(outer + ".", StringComparison.Ordinal);
+        List<TestProject> projects = TestProject.FindAll().FindAll(project => classes.Any(name => IsIn(name, project.Name)));
+
+        int before = results.Parts.Count;
+        await (await Hosts.CreateAsync(chosen, commands, results)).RunAsync(projects, hosts, program);
+
+        // `dotnet test` succeeds if its filter misses a class.
+        TestResult[] tests = [.. results.Parts.Skip(before).SelectMany(part => part.Tests)];
+        foreach (string missed in classes.Where(name => !tests.Any(test => IsIn(test.Method ?? "", name))))
+        {
+            results.Add(new Part(missed, default, null, [new(missed, Outcome.Failed, $"it was drawn, and did not run; see {chosen.Logs}")]));
+        }
+    }
+
+    /// <summary>A run of the simulator counts as one test.</summary>
+    private async Task SimulateAsync(string name, string[] words)
+    {
+        Ended ended = await commands.RunAsync(Path.Combine(request.Logs, name.Replace(' ', '-') + ".log"), [Simulator, .. words]);
+        foreach (string advice in File.ReadLines(ended.Log).Where(line => line.StartsWith("== ", StringComparison.Ordinal)))
+        {
+            Console.WriteLine(advice);
+        }
+        string detail = $"{ended.LastLines(30)}\nto repeat it: {Simulator} {string.Join(' ', words)}";
+        results.Add(new Part(name, ended.Took, ended.Processor, [new(name, ended.ExitCode == 0 ? Outcome.Passed : Outcome.Failed, detail)]));
+    }
+}
