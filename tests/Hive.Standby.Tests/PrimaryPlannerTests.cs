@@ -294,6 +294,20 @@ public sealed class PrimaryPlannerTests
         Assert.Equal(primary, Plan(Volume(Well with { Reached = reached }, null, Copy(5)))[0].Primary);
     }
 
+    [Theory]
+    [InlineData(5, true)]
+    [InlineData(6, false)]
+    public void Standby_that_lacks_writes_from_before_an_outage_of_the_queens_must_catch_up(int newest, bool hasCopy)
+    {
+        StandbyRecord record = Well with { Protected = new(At(5), Well.Epoch) };
+        ReplicaReport booted = Serving(4, newest) with { LagSeconds = null, Mount = StandbyLimits.LeastMountId };
+
+        StandbyRecord next = Plan(Volume(record, booted, Copy(5)))[0];
+
+        Assert.True(next.Admits(StandbyLimits.LeastMountId));
+        Assert.Equal(hasCopy, next.HasCopy);
+    }
+
     [Fact]
     public void Offer_under_a_restored_record_promises_no_moment()
     {

@@ -123,7 +123,26 @@ internal static class HistoryRules
 
         // The first mount of an epoch is admitted with its start.
         if (!record.IsStarted && !BecomesLocal(record)) return null;
-        return AwaitsStandby(volume, group) ? null : WithMount(record.Next(), volume, group);
+        if (AwaitsStandby(volume, group)) return null;
+
+        // The standby's copy counts again when the primary reports how far it is behind.
+        StandbyRecord next = record.Next();
+        if (HasUncountedLag(volume, group)) next = next with { HasCopy = false, LateSince = null };
+        return WithMount(next, volume, group);
+    }
+
+    /// <summary>
+    /// True if the standby may lack writes that are older than the leader has counted. Log time stands
+    /// still without a leader, and goes back with the queens.
+    /// </summary>
+    private static bool HasUncountedLag(VolumeStanding volume, VolumeGroup group)
+    {
+        if (volume.Watch.Protected?.Snapshot is not { } confirmed) return false;
+        if (volume.CurrentPrimaryReport!.Current == confirmed) return false;
+
+        long age = group.UnixSeconds - confirmed.UnixSeconds;
+        long counted = group.Now - volume.Watch.ProtectedAt;
+        return age - counted > StandbyLimits.LateAfterSeconds;
     }
 
     /// <summary>After a power cut of several machines, the standby may answer some seconds after the primary.</summary>
