@@ -35,7 +35,7 @@ internal sealed class Builds(Request request, Commands commands, Results results
         [
             // In a session of its own, the compiler's one busy thread does not compete with each thread of the other builds.
             "setsid", "--wait", "env", .. hugePages,
-            .. Build, "src/Hive", "-p:RunAnalyzers=false", "-p:HiveNativeForTests=true", .. commit,
+            .. Build, "src/Hive", "-p:RunAnalyzers=false", "-p:HiveNativeFolder=Hive.Native", .. commit,
             // In a further node of MSBuild, the compiler would outlive an interrupted run.
             "-m:1",
             // The code is that of a release. Only the separate file for debuggers is left out.
