@@ -173,7 +173,7 @@ internal sealed class VolumeBackup(BackupRepository repository, KubernetesClient
     private BackupChoice WithFailedHook(PersistentVolumeClaim claim, BackupChoice choice)
     {
         string? problem = _unprepared.Find(one => Uses(one.Pod, claim)).Problem;
-        if (problem is null || choice.Entry.Outcome != ClaimOutcome.Copied) return choice;
+        if (problem is null || choice.Entry.Outcome == ClaimOutcome.LeftOut) return choice;
         string reason = choice.Entry.Reason.Length == 0 ? problem : $"{problem}; {choice.Entry.Reason}";
         return choice with { Entry = choice.Entry with { Reason = reason, IsProblem = true } };
     }

@@ -17,12 +17,14 @@ internal enum ClaimOutcome
 /// <summary>What an operation has done with the data of one claim.</summary>
 /// <param name="Namespace">Empty for a volume without a claim. <paramref name="Claim"/> is the volume's name then.</param>
 /// <param name="Reason">Why it is left out, or a remark on its copy.</param>
-/// <param name="IsProblem">True if it is left out although its data was wanted, or if its copy has changed meanwhile.</param>
+/// <param name="IsProblem">True if it is left out although its data was wanted, or if its copy may be unsound.</param>
 internal sealed record ClaimEntry(
     string Namespace, string Claim, ClaimOutcome Outcome, long Bytes = 0, string Reason = "", bool IsProblem = false)
 {
     [JsonIgnore]
     public string Subject => Namespace.Length > 0 ? $"{Namespace}/{Claim}" : $"volume {Claim}";
+
+    private string Remark => Reason.Length > 0 ? $" ({Reason})" : "";
 
     public static ClaimEntry Copied(PersistentVolumeClaim claim, long bytes) =>
         new(claim.Namespace, claim.Name, ClaimOutcome.Copied, bytes);
@@ -36,8 +38,8 @@ internal sealed record ClaimEntry(
 
     public override string ToString() => Outcome switch
     {
-        ClaimOutcome.Copied => $"{Subject}: copied, {VolumeRow.Size(Bytes)}{(Reason.Length > 0 ? $" ({Reason})" : "")}",
-        ClaimOutcome.Empty => $"{Subject}: empty",
+        ClaimOutcome.Copied => $"{Subject}: copied, {VolumeRow.Size(Bytes)}{Remark}",
+        ClaimOutcome.Empty => $"{Subject}: empty{Remark}",
         _ => $"{Subject}: left out: {Reason}",
     };
 }
