@@ -1,3 +1,4 @@
+using Hive.EndToEnd.Suites;
 using Hive.TestKit;
 using Hive.TestKit.Racks;
 using Xunit;
@@ -42,7 +43,7 @@ internal sealed class CopiesRun(Rack rack, Action<string> say) : IDisposable
         await _databases.AwaitWritesAsync();
         string? entry = backup.All.Split('\n').FirstOrDefault(line => line.Contains("default/data: copied", StringComparison.Ordinal));
         say($"backup {_backups}: {entry?.Trim()}: {problem ?? "sound"}");
-        Assert.True(problem is null, $"the restored databases are not sound: {problem}");
+        if (problem is not null) throw new LostDataException($"the restored databases are not sound: {problem}");
     }
 
     public async Task TellPauseAsync()

@@ -15,8 +15,14 @@ internal sealed record CopyStep(string Name, Func<CopiesRun, Task> RunAsync) : M
         await run.StartAsync(scale: 1, volumesFolder: null);
         await run.AllowLongPausesAsync();
         await RunAsync(run);
-        await HealAsync(turn);
+        await RemoveAsync(turn);
     }
 
-    public override async Task HealAsync(Turn turn) => (await turn.Rack.KubectlAsync(null, "delete", "pods,pvc", "--all")).Must();
+    public override async Task HealAsync(Turn turn)
+    {
+        await RemoveAsync(turn);
+        await MixAsync(turn);
+    }
+
+    private static async Task RemoveAsync(Turn turn) => (await turn.Rack.KubectlAsync(null, "delete", "pods,pvc", "--all")).Must();
 }

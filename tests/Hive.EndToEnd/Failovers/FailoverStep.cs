@@ -8,33 +8,33 @@ namespace Hive.EndToEnd.Failovers;
 /// <param name="LossSeconds">The longest time from the first lost order to the last. Zero allows no loss.</param>
 internal sealed record FailoverStep(string Name, int OutageSeconds, int LossSeconds, Func<StandbyShop, Task> RunAsync) : MixableStep(Name)
 {
-    private const Company Alone = Company.None;
+    private const Overlap Alone = Overlap.Never;
 
     private static readonly FailoverStep[] Seeded =
     [
         new("primary-power", 30, 15, shop => MachineFaults.CutPowerAsync(shop, shop.Primary, inTransfer: false)),
         new("primary-power-in-transfer", 30, 15, shop => MachineFaults.CutPowerAsync(shop, shop.Primary, inTransfer: true))
         {
-            Company = Alone,
+            Overlap = Alone,
         },
         new("primary-partition", 30, 15, shop => MachineFaults.SufferAsync(shop, shop.Primary, Trouble.Unplugged)),
         new("primary-disk-full", 30, 15, shop => MachineFaults.SufferAsync(shop, shop.Primary, Trouble.DiskFull)),
         new("standby-power", 30, 0, shop => MachineFaults.CutPowerAsync(shop, shop.Standby, inTransfer: false)),
         new("standby-power-in-transfer", 30, 0, shop => MachineFaults.CutPowerAsync(shop, shop.Standby, inTransfer: true))
         {
-            Company = Alone,
+            Overlap = Alone,
         },
         new("standby-partition", 30, 0, shop => MachineFaults.SufferAsync(shop, shop.Standby, Trouble.Unplugged)),
         new("standby-disk-full", 30, 0, shop => MachineFaults.SufferAsync(shop, shop.Standby, Trouble.DiskFull)),
-        new("late-standby", 60, 120, MachineFaults.FailWithLateStandbyAsync) { Company = Alone },
+        new("late-standby", 60, 120, MachineFaults.FailWithLateStandbyAsync) { Overlap = Alone },
         new("restart-drone", 30, 0, MachineFaults.RestartDroneAsync),
         new("shutdown", 30, 0, MachineFaults.ShutDownAsync),
         new("drain", 30, 0, VolumeWork.DrainAsync),
         new("move-to-standby", 30, 0, shop => VolumeWork.MoveAsync(shop, shop.Standby)),
         new("move-to-third", 30, 0, shop => VolumeWork.MoveAsync(shop, shop.Third)),
         new("change-class", 30, 0, VolumeWork.ChangeClassAsync),
-        new("undo-migration", 60, 15, VolumeWork.UndoMigrationAsync) { Company = Alone, IsUndo = true },
-        new("use-like-local", 5, 0, VolumeWork.UseLikeLocalAsync) { Company = Alone },
+        new("undo-migration", 60, 15, VolumeWork.UndoMigrationAsync) { Overlap = Alone, IsUndo = true },
+        new("use-like-local", 5, 0, VolumeWork.UseLikeLocalAsync) { Overlap = Alone },
     ];
 
     /// <summary>These take minutes. In this suite, they run only by their names.</summary>
@@ -49,7 +49,7 @@ internal sealed record FailoverStep(string Name, int OutageSeconds, int LossSeco
     ];
 
     public static IReadOnlyList<FailoverStep> All { get; } =
-        [.. Seeded, .. Long.Select(step => step with { IsDrawn = false, Company = Alone })];
+        [.. Seeded, .. Long.Select(step => step with { IsDrawn = false, Overlap = Alone })];
 
     public bool IsUndo { get; init; }
 

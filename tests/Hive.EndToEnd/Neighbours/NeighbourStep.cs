@@ -25,10 +25,16 @@ internal sealed record NeighbourStep(string Name, Func<NeighbourRun, int[], Task
             await run.StartAsync();
             await RunAsync(run, [.. Enumerable.Range(turn.Seed, MixedSeeds)]);
         }
-        await HealAsync(turn);
+        await RemoveAsync(turn);
     }
 
     public override async Task HealAsync(Turn turn)
+    {
+        await RemoveAsync(turn);
+        await MixAsync(turn);
+    }
+
+    private static async Task RemoveAsync(Turn turn)
     {
         (await turn.Rack.KubectlAsync(null, "delete", "namespace", EditorObjects.Namespace, "--ignore-not-found")).Must();
         (await turn.Rack.KubectlAsync(null, "delete", "pods,services,ingresses,networkpolicies", "--selector", "app")).Must();

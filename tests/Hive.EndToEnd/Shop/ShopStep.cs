@@ -9,7 +9,7 @@ namespace Hive.EndToEnd.Shop;
 /// <param name="ActAsync">Gets a machine that the seed has chosen.</param>
 internal sealed record ShopStep(string Name, int OutageSeconds, Func<Owner, Machine, Task> ActAsync) : MixableStep(Name)
 {
-    private const Company Alone = Company.None;
+    private const Overlap Alone = Overlap.Never;
 
     public static IReadOnlyList<ShopStep> All { get; } =
     [
@@ -20,8 +20,8 @@ internal sealed record ShopStep(string Name, int OutageSeconds, Func<Owner, Mach
         new("ship-while-a-node-is-away", 60, Shipping.WhileAwayAsync),
         new("roll-back", 0, (owner, _) => Shipping.RollBackAsync(owner)),
         new("back-up", 0, (owner, _) => Disasters.BackUpAndVerifyAsync(owner)),
-        new("lose-a-machine", 180, Disasters.LoseMachineAsync) { EndsServing = false, Company = Alone, NeedsLocalVolumes = true },
-        new("lose-all-machines", 240, (owner, _) => Disasters.LoseAllAsync(owner)) { EndsServing = false, Company = Alone },
+        new("lose-a-machine", 180, Disasters.LoseMachineAsync) { EndsServing = false, Overlap = Alone, NeedsLocalVolumes = true },
+        new("lose-all-machines", 240, (owner, _) => Disasters.LoseAllAsync(owner)) { EndsServing = false, Overlap = Alone },
         new("change-secret", 0, (owner, _) => Upkeep.ChangeSecretAsync(owner)),
         new("call-as-a-tunnel", 0, (owner, _) => AddressMoves.CallServiceAsync(owner)),
         new("holder-is-drained", 0, (owner, _) => AddressMoves.DrainAsync(owner)),
@@ -31,11 +31,11 @@ internal sealed record ShopStep(string Name, int OutageSeconds, Func<Owner, Mach
         new("restart-worker", 0, async (owner, _) => (await owner.RestartAsync("worker")).Must()),
         new("restart-database", 30, (owner, _) => Upkeep.RestartDatabaseAsync(owner)),
         new("run-on-a-lone-node", 60, Upkeep.RunOnLoneNodeAsync) { EndsServing = false },
-        new("port-is-taken", 60, FrontDoorFaults.TakePortAsync) { EndsServing = false, Company = Alone },
-        new("renewal-fails", 0, (owner, _) => FrontDoorFaults.FailRenewalAsync(owner)) { Company = Alone },
-        new("upgrade", 180, ProgramUpgrades.GoodAsync) { Company = Alone },
-        new("upgrade-to-broken", 120, ProgramUpgrades.BrokenAsync) { EndsServing = false, Company = Alone },
-        new("upgrade-to-broken-runtime", 120, ProgramUpgrades.BrokenRuntimeAsync) { EndsServing = false, Company = Alone },
+        new("port-is-taken", 60, FrontDoorFaults.TakePortAsync) { EndsServing = false, Overlap = Alone },
+        new("renewal-fails", 0, (owner, _) => FrontDoorFaults.FailRenewalAsync(owner)) { Overlap = Alone },
+        new("upgrade", 180, ProgramUpgrades.GoodAsync) { Overlap = Alone },
+        new("upgrade-to-broken", 120, ProgramUpgrades.BrokenAsync) { EndsServing = false, Overlap = Alone },
+        new("upgrade-to-broken-runtime", 120, ProgramUpgrades.BrokenRuntimeAsync) { EndsServing = false, Overlap = Alone },
         new("drain", 60, Upkeep.DrainAsync) { EndsServing = false },
         new("reboot", 90, (_, machine) => Upkeep.RebootAsync(machine)) { EndsServing = false },
         new("power-cut", 90, Upkeep.CutPowerAsync) { EndsServing = false },

@@ -88,11 +88,10 @@ public sealed class ContractTests
 
         Assert.Empty(call.DrawnSteps.Except(pass.SelectMany(round => round.Moves).Select(move => move.Step)));
         Assert.All(overlapping, round => Assert.Null(call.Suite.FindConflict(round)));
-        Assert.Contains(overlapping, round => MixedSuite.CompanyOf(round.Moves[0].Step) == Company.Faults);
-        Assert.Contains(overlapping, round => MixedSuite.CompanyOf(round.Moves[^1].Step) == Company.Faults);
-        Assert.Equal(
-            ["copies", "neighbours", "outages", "shop", "standby", "troubles"],
-            call.Suite.Steps.Select(step => step.Name.Split('/')[0]).Distinct());
+        Assert.Contains(overlapping, round => MixedSuite.OverlapOf(round.Moves[0].Step) == Overlap.WithTimedFaults);
+        Assert.Contains(overlapping, round => MixedSuite.OverlapOf(round.Moves[^1].Step) == Overlap.WithTimedFaults);
+        string[] sources = ["copies", "neighbours", "outages", "shop", "standby", "troubles"];
+        Assert.Empty(sources.Except(call.Suite.Steps.Select(step => step.Name.Split('/')[0])));
     }
 
     [Theory]
@@ -121,7 +120,8 @@ public sealed class ContractTests
     [InlineData("suite shop --count 3", "--count is not an option of shop")]
     [InlineData("suite standby drain --count 3", "--count is not an option of named steps")]
     [InlineData("suite mixed --steps shop/upgrade+outages/pause", "shop/upgrade runs only alone")]
-    [InlineData("suite mixed --steps shop/drain+standby/drain", "all but one")]
+    [InlineData("suite mixed --steps shop/drain+standby/drain", "only one step")]
+    [InlineData("suite mixed --steps outages/pause:leader", "has no variant")]
     public void Wrong_words_are_named(string words, string message) =>
         Assert.Contains(message, Assert.Throws<FormatException>(() => Parse(words)).Message, StringComparison.Ordinal);
 

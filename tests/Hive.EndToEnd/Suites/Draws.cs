@@ -11,12 +11,12 @@ internal static class Draws
 
     public static IEnumerable<Round> InTurn(IReadOnlyList<Step> steps, int seed) => Overlapping(steps, _ => false, [], seed);
 
-    /// <summary>Most rounds of a step that takes company also get one or two of the faults, before or after that step.</summary>
-    public static IEnumerable<Round> Overlapping(IReadOnlyList<Step> steps, Func<Step, bool> takesCompany, Step[] faults, int seed)
+    /// <summary>Most rounds of a step that may overlap also get one or two of the faults, before or after that step.</summary>
+    public static IEnumerable<Round> Overlapping(IReadOnlyList<Step> steps, Func<Step, bool> mayOverlap, Step[] faults, int seed)
     {
         Gen<Round[]> pass =
             from order in Gen.Shuffle<Step>(steps)
-            from rounds in Gen.CollectToArray(order, step => RoundOf(step, takesCompany(step) ? faults : []))
+            from rounds in Gen.CollectToArray(order, step => RoundOf(step, mayOverlap(step) ? faults : []))
             select rounds;
         return Enumerable.Range(0, int.MaxValue).SelectMany(number => Sample(pass, seed, number));
     }

@@ -3,8 +3,9 @@ using System.CommandLine;
 namespace Hive.EndToEnd.Suites;
 
 /// <summary>
-/// The contract of suites: a name, needs, steps, and a cluster that plays and judges them. Each class
-/// that derives from this one is a suite. It is registered nowhere else. An instance serves one run.
+/// The contract of suites: a name, needs, steps, and a cluster that plays and judges them. Each
+/// top-level class that derives from this one is a suite. It is registered nowhere else. An instance
+/// serves one run.
 /// </summary>
 internal abstract class SeededSuite(string name, string description)
 {
@@ -33,6 +34,9 @@ internal abstract class SeededSuite(string name, string description)
 
     /// <summary>Words that name a plan, and can stand in place of the steps.</summary>
     public virtual string[] Plans => [];
+
+    /// <summary>The words that may follow the name of a step after a colon.</summary>
+    public virtual string[] Variants => [];
 
     public virtual bool TakesSeveralSeeds => false;
 

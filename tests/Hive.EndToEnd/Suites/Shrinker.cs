@@ -13,10 +13,10 @@ internal sealed class Shrinker(Round[] failing)
     /// <summary>The shortest sequence that was seen to fail.</summary>
     public Round[] Shortest { get; private set; } = failing;
 
-    /// <summary>Null if the sequence passes without any one of its moves.</summary>
+    /// <summary>The next sequence to try. Null if no shorter one is left.</summary>
     public Round[]? Candidate => Shorter(Shortest).FirstOrDefault(rounds => !_passed.Contains(Round.Write(rounds)));
 
-    /// <param name="hasFailed">True if the last round of the candidate has failed.</param>
+    /// <param name="hasFailed">True if the last round of the candidate has failed in the same way.</param>
     public void Report(bool hasFailed)
     {
         Round[] played = Candidate ?? throw new InvalidOperationException("there is no candidate");

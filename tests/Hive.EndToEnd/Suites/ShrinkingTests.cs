@@ -54,6 +54,22 @@ public sealed class ShrinkingTests
     }
 
     [Fact]
+    public async Task Shorter_sequence_with_another_failure_does_not_replace_the_first_one()
+    {
+        SuiteRun run = await RunAsync("--steps rest,crack,jump --shrink-minutes 5");
+
+        Assert.Equal("./test suite plank --steps crack@2,jump@3", Assert.Single(run.Failures).Command);
+    }
+
+    [Fact]
+    public async Task Named_steps_after_the_end_of_the_time_count_as_skipped()
+    {
+        SuiteRun run = await RunAsync("--steps rest,rest+load,load --minutes 0.000000001");
+
+        Assert.Equal((1, 3), (run.Passed, run.Skipped));
+    }
+
+    [Fact]
     public async Task Shortfall_fails_the_run_and_keeps_the_cluster()
     {
         SuiteRun run = await RunAsync("--steps crack,creak,load");
@@ -98,7 +114,7 @@ public sealed class ShrinkingTests
     {
         public override IReadOnlyList<Step> Steps { get; } =
         [
-            new PlankStep("rest"), new PlankStep("crack"), new PlankStep("load"), new PlankStep("creak"),
+            new PlankStep("rest"), new PlankStep("crack"), new PlankStep("load"), new PlankStep("creak"), new PlankStep("jump"),
             new PlankStep("burn") { UsesUpCluster = true },
         ];
 
@@ -121,6 +137,9 @@ public sealed class ShrinkingTests
         {
             _isCracked |= round.Moves.Any(move => move.Step.Name == "crack");
             Assert.False(_isCracked && round.Moves.Any(move => move.Step.Name == "load"), "the plank breaks");
+            bool jumps = round.Moves.Any(move => move.Step.Name == "jump");
+            Assert.False(jumps && _isCracked, "the plank splits");
+            if (jumps) throw new TimeoutException("the plank does not stop swinging");
             IEnumerable<Move> creaks = round.Moves.Where(move => move.Step.Name == "creak");
             return Task.FromResult<Shortfall[]>([.. creaks.Select(move => new Shortfall(move, "the plank creaks"))]);
         }

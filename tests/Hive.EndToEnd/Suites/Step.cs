@@ -14,9 +14,6 @@ internal abstract record Step(string Name)
     /// <summary>A line for the help of its suite. Null if the name says enough.</summary>
     public virtual string? Description => null;
 
-    /// <summary>The words that may follow the name after a colon.</summary>
-    public virtual IReadOnlyList<string> Variants => [];
-
     /// <summary>Returns false if the step cannot run on machines with this runtime.</summary>
     public virtual bool Fits(Runtime runtime) => true;
 }

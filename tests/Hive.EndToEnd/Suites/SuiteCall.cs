@@ -134,7 +134,8 @@ internal sealed partial class SuiteCall
         if (!step.Fits(Runtime)) throw new FormatException($"{step.Name} needs --runtime {string.Join(" or ", runtimes)}");
 
         string? variant = parts["variant"].Success ? parts["variant"].Value : null;
-        if (variant is not null && !step.Variants.Contains(variant)) throw new FormatException($"{step.Name} has no variant \"{variant}\"");
+        bool isKnown = variant is null || Suite.Variants.Contains(variant);
+        if (!isKnown) throw new FormatException($"{step.Name} has no variant \"{variant}\" in {Suite.Name}");
         if (!parts["seed"].Success) return new Move(step, Suite.SeedOfNamed(this, position), variant);
 
         bool isNumber = int.TryParse(parts["seed"].Value, CultureInfo.InvariantCulture, out int seed);

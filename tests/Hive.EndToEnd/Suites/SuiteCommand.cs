@@ -38,8 +38,8 @@ internal static class SuiteCommand
         }
     }
 
-    /// <summary>Returns the suite and its own words. Words that name no suite are those of the outages.</summary>
-    /// <exception cref="FormatException">They name no suite.</exception>
+    /// <summary>Returns the suite and its own words. An unknown first word is read as a step of the outages.</summary>
+    /// <exception cref="FormatException">The word after <c>suite</c> is unknown, or the words begin with an option.</exception>
     public static (SeededSuite Suite, string[] Words) Resolve(string[] words)
     {
         static SeededSuite? Find(string name) => SeededSuite.All.FirstOrDefault(suite => suite.Name == name);
@@ -87,12 +87,26 @@ internal static class SuiteCommand
         string logs = Directory.CreateDirectory(Path.Combine(Tool.Repository, "artifacts", call.Suite.Name, name)).FullName;
         Say(logs, $"logs are in {logs}; the seed is {call.Seed}");
         var run = new SuiteRun(call, logs, text => Say(logs, text), cancellation);
-        await run.RunAsync();
+        try
+        {
+            await run.RunAsync();
+        }
+        catch (Exception) when (cancellation.IsCancellationRequested)
+        {
+            Say(logs, "interrupted; the counts leave out the last round");
+            PrintResults(call.Suite, run, logs);
+            return Interrupted;
+        }
+        PrintResults(call.Suite, run, logs);
+        return run.Failures.Count == 0 && run.Skipped == 0 ? 0 : 1;
+    }
 
-        foreach (string line in call.Suite.Summary()) Console.WriteLine(line);
+    private static void PrintResults(SeededSuite suite, SuiteRun run, string logs)
+    {
+        foreach (string line in suite.Summary()) Console.WriteLine(line);
         foreach ((string text, string command) in run.Failures) Say(logs, $"FAILED: {text.Split('\n')[0]}\n   to repeat it: {command}");
-        Console.WriteLine($"{run.Passed} passed, {run.Failures.Count} failed, 0 skipped");
-        return run.Failures.Count == 0 ? 0 : 1;
+        if (run.Skipped > 0) Say(logs, "the time was over before all named steps had begun; raise --minutes, or leave it out");
+        Console.WriteLine($"{run.Passed} passed, {run.Failures.Count} failed, {run.Skipped} skipped");
     }
 
     private static void Say(string logs, string text)

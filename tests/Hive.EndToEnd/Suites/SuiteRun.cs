@@ -16,6 +16,9 @@ internal sealed class SuiteRun(SuiteCall call, string logs, Action<string> say, 
     /// <summary>The number of moves that have passed.</summary>
     public int Passed { get; private set; }
 
+    /// <summary>The number of named moves that have not begun, because the time was over.</summary>
+    public int Skipped { get; private set; }
+
     /// <summary>Each failure, with the command that repeats it.</summary>
     public List<(string Text, string Command)> Failures { get; } = [];
 
@@ -34,27 +37,32 @@ internal sealed class SuiteRun(SuiteCall call, string logs, Action<string> say, 
         if (call.Suite.NeedsRoot) Needs.Root();
         if (call.Suite.Programs.Length > 0) Needs.Installed(call.Suite.Programs);
 
-        TimeSpan start = Period.Now;
-        using IEnumerator<Round> rounds = call.Rounds.TakeWhile(_ => Period.Now - start < call.Limit).GetEnumerator();
+        using IEnumerator<Round> rounds = RoundsInTime().GetEnumerator();
         while (rounds.MoveNext())
         {
-            (Round[] played, string? failure) = await PlayOnNewClusterAsync(call.Suite, rounds, Count);
+            (Round[] played, Exception? failure) = await PlayOnNewClusterAsync(call.Suite, rounds, Count);
             if (failure is null) continue;
             if (played.Length == 0)
             {
-                Failures.Add(($"the cluster does not start: {failure}", call.CommandFor([rounds.Current])));
+                Failures.Add(($"the cluster does not start: {Explain(failure)}", call.CommandFor([rounds.Current])));
                 return;
             }
             say($"to repeat it: {call.CommandFor(played)}");
-            Failures.Add((failure, call.CommandFor(await ShrinkAsync(played))));
+            Failures.Add((Explain(failure), call.CommandFor(played)));
+            Round[] shortest = await ShrinkAsync(played, failure);
+            Failures[^1] = Failures[^1] with { Command = call.CommandFor(shortest) };
         }
     }
+
+    /// <summary>Messages have numbers and names that differ between runs, so this compares the places that have thrown.</summary>
+    private static bool IsSame(Exception first, Exception? second) =>
+        first.GetType() == second?.GetType() && FirstOwnFrame(first) == FirstOwnFrame(second);
 
     /// <summary>A time-out on a starved machine may be no fault of Hive, so it names the load.</summary>
     private static string Explain(Exception failure) => failure switch
     {
         TimeoutException => $"{failure.Message}\n(load {ReadLoad()}, {Environment.ProcessorCount} CPUs)",
-        InvalidOperationException or Xunit.Sdk.XunitException => $"{failure.Message}\n{FirstOwnFrame(failure)}",
+        InvalidOperationException or LostDataException or Xunit.Sdk.XunitException => $"{failure.Message}\n{FirstOwnFrame(failure)}",
         _ => $"{failure}",
     };
 
@@ -63,13 +71,27 @@ internal sealed class SuiteRun(SuiteCall call, string logs, Action<string> say, 
     private static string? FirstOwnFrame(Exception failure) =>
         failure.StackTrace?.Split('\n').FirstOrDefault(frame => frame.Contains(" Hive.EndToEnd.", StringComparison.Ordinal));
 
+    /// <summary>The first round always begins.</summary>
+    private IEnumerable<Round> RoundsInTime()
+    {
+        TimeSpan start = Period.Now;
+        int begun = 0;
+        foreach (Round round in call.Rounds)
+        {
+            if (begun > 0 && Period.Now - start >= call.Limit) break;
+            begun++;
+            yield return round;
+        }
+        if (call.HasNamedSteps) Skipped = call.Rounds.Skip(begun).Sum(round => round.Moves.Length);
+    }
+
     private void Count(Round round, Shortfall[] shortfalls)
     {
         Passed += round.Moves.Length - shortfalls.Length;
         Failures.AddRange(shortfalls.Select(one => (one.Text, call.CommandFor([new Round(one.Move)]))));
     }
 
-    private async Task<Round[]> ShrinkAsync(Round[] failing)
+    private async Task<Round[]> ShrinkAsync(Round[] failing, Exception original)
     {
         var shrinker = new Shrinker(failing);
         TimeSpan start = Period.Now;
@@ -80,15 +102,15 @@ internal sealed class SuiteRun(SuiteCall call, string logs, Action<string> say, 
             rounds.MoveNext();
             // Another instance keeps these tries out of the suite's summary.
             var suite = SeededSuite.Create(call.Suite.GetType());
-            (Round[] played, string? failure) = await PlayOnNewClusterAsync(suite, rounds, (_, _) => { });
-            shrinker.Report(hasFailed: failure is not null && played.Length == candidate.Length);
+            (Round[] played, Exception? failure) = await PlayOnNewClusterAsync(suite, rounds, (_, _) => { });
+            shrinker.Report(hasFailed: IsSame(original, failure) && played.Length == candidate.Length);
         }
         return shrinker.Shortest;
     }
 
     /// <summary>Plays the current round and the next ones, until they end, one fails, or the cluster is used up.</summary>
     /// <returns>The rounds that have begun, and the failure of the last one.</returns>
-    private async Task<(Round[] Played, string? Failure)> PlayOnNewClusterAsync(
+    private async Task<(Round[] Played, Exception? Failure)> PlayOnNewClusterAsync(
         SeededSuite suite, IEnumerator<Round> rounds, Action<Round, Shortfall[]> count)
     {
         string folder = Path.Combine(logs, string.Create(CultureInfo.InvariantCulture, $"cluster-{++_clusters}"));
@@ -108,10 +130,9 @@ internal sealed class SuiteRun(SuiteCall call, string logs, Action<string> say, 
         }
         catch (Exception failure) when (failure is not UnmetNeedException && !cancellation.IsCancellationRequested)
         {
-            string text = Explain(failure);
-            say($"FAILED: {text}");
+            say($"FAILED: {Explain(failure)}");
             await bed.DescribeAsync();
-            return ([.. played], text);
+            return ([.. played], failure);
         }
     }
 

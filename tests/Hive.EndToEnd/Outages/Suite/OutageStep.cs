@@ -3,18 +3,16 @@ using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Outages.Suite;
 
-/// <summary>A <see cref="Situation"/> as a step. Its variants are the roles that it can hit.</summary>
+/// <summary>A <see cref="Situation"/> as a step.</summary>
 internal sealed record OutageStep(Situation Situation) : MixableStep(Situation.Name)
 {
     /// <summary>In the mixed suite, the next step must be able to begin before this fault has healed.</summary>
     private static readonly TimeSpan Shortest = TimeSpan.FromSeconds(5);
 
     public static IReadOnlyList<OutageStep> All { get; } =
-        [.. Situation.All.Select(one => new OutageStep(one) { Company = one.MayBeCombined ? Company.Any : Company.None })];
+        [.. Situation.All.Select(one => new OutageStep(one) { Overlap = one.MayBeCombined ? Overlap.IsTimedFault : Overlap.Never })];
 
     public override string Description => $"{Situation.UsualLength.TotalSeconds,3} s  {Situation.Description}";
-
-    public override IReadOnlyList<string> Variants => [.. Enum.GetValues<Role>().Select(Roles.Name)];
 
     public override bool MayFailOrders => true;
 

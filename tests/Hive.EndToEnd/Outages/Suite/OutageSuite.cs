@@ -32,6 +32,9 @@ internal sealed class OutageSuite() : SeededSuite("outages", "an application und
 
     public override string[] Plans => [Each, Table, Drawn, Pairs];
 
+    /// <summary>The roles that a situation can hit.</summary>
+    public override string[] Variants => [.. Enum.GetValues<Role>().Select(Roles.Name)];
+
     public override int UsualSeed => Random.Shared.Next(1, 1_000_000);
 
     /// <summary>A move with a seed draws its machine, length and delay. One without has the usual ones. Options replace both.</summary>

@@ -5,16 +5,16 @@ using Hive.TestKit.Racks;
 namespace Hive.EndToEnd.Suites;
 
 /// <summary>What may overlap a step in the mixed suite.</summary>
-internal enum Company
+internal enum Overlap
 {
     /// <summary>Nothing. The step cannot be taken up again after an interruption, or a second fault could destroy data.</summary>
-    None,
+    Never,
 
     /// <summary>Timed faults. They may make the step's commands or waits fail, and its healing then follows.</summary>
-    Faults,
+    WithTimedFaults,
 
-    /// <summary>Any step that takes company. This one is a timed fault: it expects nothing, and heals by itself.</summary>
-    Any,
+    /// <summary>Any step that allows it. A timed fault expects nothing, and heals by itself.</summary>
+    IsTimedFault,
 }
 
 /// <summary>What a step gets in the mixed suite.</summary>
@@ -29,7 +29,7 @@ internal sealed record Turn(StandbyShop Shop, int Seed, bool IsAlone, Action<str
 /// <summary>A step that also runs in the mixed suite, beside the shop on volumes with a standby.</summary>
 internal abstract record MixableStep(string Name) : Step(Name)
 {
-    public Company Company { get; init; } = Company.Faults;
+    public Overlap Overlap { get; init; } = Overlap.WithTimedFaults;
 
     /// <summary>False if each order of the visitor must succeed while the step runs alone.</summary>
     public abstract bool MayFailOrders { get; }
@@ -42,7 +42,8 @@ internal abstract record MixableStep(string Name) : Step(Name)
 
     /// <summary>
     /// Does what an owner does after other faults have made <see cref="MixAsync"/> fail at any point.
-    /// All faults have ended, and all nodes are ready. It must succeed.
+    /// All faults have ended, and all nodes are ready. It must succeed. A step whose result the judge of
+    /// the round does not see runs once more here.
     /// </summary>
     public abstract Task HealAsync(Turn turn);
 }

@@ -52,7 +52,11 @@ internal sealed class MixedRun(BedContext context, Action<string> noteDisturbanc
 
     private static MixableStep StepOf(Move move) => (MixableStep)move.Step;
 
-    private static bool MayBeDisturbed(Move move) => StepOf(move).Company == Company.Faults;
+    private static bool MayBeDisturbed(Move move) => StepOf(move).Overlap == Overlap.WithTimedFaults;
+
+    /// <summary>A fault can make a command, a call, a wait or an expectation fail. It excuses neither lost data nor a bug.</summary>
+    private static bool IsDisturbance(Exception failure) =>
+        failure is InvalidOperationException or TimeoutException or IOException or HttpRequestException or Xunit.Sdk.XunitException;
 
     private Turn TurnOf(Move move, bool isAlone) => new(Shop, move.Seed!.Value, isAlone, Context.Say, Context.Cancellation);
 
@@ -85,7 +89,7 @@ internal sealed class MixedRun(BedContext context, Action<string> noteDisturbanc
             await StepOf(move).MixAsync(TurnOf(move, isAlone: false));
             return null;
         }
-        catch (Exception failure) when (MayBeDisturbed(move) && failure is not (UnmetNeedException or OperationCanceledException))
+        catch (Exception failure) when (MayBeDisturbed(move) && IsDisturbance(failure))
         {
             Context.Say($"{move} is disturbed, and will be healed: {failure.Message}");
             noteDisturbance($"disturbed in {round}: {move}: {failure.Message.Split('\n')[0]}");

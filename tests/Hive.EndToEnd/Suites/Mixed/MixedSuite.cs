@@ -24,21 +24,22 @@ internal sealed class MixedSuite() : SeededSuite("mixed", "the steps of the othe
 
     public override Option[] Settings => [SuiteOptions.Runtime, SuiteOptions.NodeTimeout];
 
-    public static Company CompanyOf(Step step) => ((MixableStep)step).Company;
+    public static Overlap OverlapOf(Step step) => ((MixableStep)step).Overlap;
 
     public override IEnumerable<Round> Plan(SuiteCall call)
     {
-        Step[] faults = [.. call.DrawnSteps.Where(step => CompanyOf(step) == Company.Any)];
-        return Draws.Overlapping(call.DrawnSteps, step => CompanyOf(step) != Company.None, faults, call.Seed);
+        Step[] faults = [.. call.DrawnSteps.Where(step => OverlapOf(step) == Overlap.IsTimedFault)];
+        return Draws.Overlapping(call.DrawnSteps, step => OverlapOf(step) != Overlap.Never, faults, call.Seed);
     }
 
     /// <summary>Two steps that wait for the cluster could wait for each other, and the shop has only one owner.</summary>
     public override string? FindConflict(Round round)
     {
         Step[] steps = [.. round.Moves.Select(move => move.Step)];
-        if (steps.FirstOrDefault(step => CompanyOf(step) == Company.None) is { } lone) return $"{lone.Name} runs only alone";
+        if (steps.FirstOrDefault(step => OverlapOf(step) == Overlap.Never) is { } lone) return $"{lone.Name} runs only alone";
         if (steps.Distinct().Count() < steps.Length) return "a step cannot overlap itself";
-        return steps.Count(step => CompanyOf(step) == Company.Faults) > 1 ? "all but one of these must be steps of the outages" : null;
+        int untimed = steps.Count(step => OverlapOf(step) == Overlap.WithTimedFaults);
+        return untimed > 1 ? "a round can have only one step that is not a timed fault of the outages" : null;
     }
 
     public override TestBed CreateBed(BedContext context) => new MixedRun(context, _disturbances.Add);

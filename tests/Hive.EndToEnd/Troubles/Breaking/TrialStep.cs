@@ -23,10 +23,16 @@ internal sealed record TrialStep(string Name, bool StartsBroken) : MixableStep(N
         Pace pace = MixedPace with { StartsBroken = StartsBroken };
         Trial trial = (await Trials.RunAsync(cluster, [turn.Seed], atOnce: 1, pace, turn.Say, turn.Cancellation)).Single();
         Assert.True(trial.Misses.Keys.All(miss => miss == Miss.Unnamed), $"{trial}");
-        await HealAsync(turn);
+        await RemoveAsync(turn);
     }
 
     public override async Task HealAsync(Turn turn)
+    {
+        await RemoveAsync(turn);
+        await MixAsync(turn);
+    }
+
+    private static async Task RemoveAsync(Turn turn)
     {
         string space = $"{Application.NamespaceOf(turn.Seed)["metadata"]!["name"]}";
         (await turn.Rack.KubectlAsync(null, "delete", "namespace", space, "--ignore-not-found")).Must();
