@@ -1,16 +1,20 @@
 namespace Hive.Runner;
 
 /// <summary>The tests of the last release that must fail now, because they expect a result that was wrong. Pure.</summary>
-/// <param name="lines">A method's full name at the start of a line, and indented below it what was corrected.</param>
+/// <param name="lines">
+/// A method's full name at the start of a line. Indented below it stand what was corrected, and then a
+/// line with a text that its failure contains.
+/// </param>
 internal sealed class CorrectedResults(IReadOnlyList<string> lines)
 {
     public const string File = "tests/Hive.Releases/corrected-results.txt";
 
+    private const string FailsWith = "  Fails with: ";
+
     public IEnumerable<string> Methods => lines.Where(IsMethod);
 
-    /// <summary>The methods below which no reason stands.</summary>
-    public IEnumerable<string> Unexplained =>
-        lines.Where((line, at) => IsMethod(line) && lines.ElementAtOrDefault(at + 1) is not [' ', .., not ' ']);
+    /// <summary>The methods that lack their reason, or the text of their failure.</summary>
+    public IEnumerable<string> Unexplained => Methods.Where(method => LinesBelow(method).Count() < 2 || FailureOf(method) is null);
 
     /// <summary>Turns the results of a run into its verdicts. A listed theory needs one row that fails.</summary>
     /// <param name="isWholeRun">False if a filter may have left listed tests out.</param>
@@ -31,6 +35,15 @@ internal sealed class CorrectedResults(IReadOnlyList<string> lines)
 
     private static bool IsMethod(string line) => line is [not (' ' or '#'), ..];
 
-    private TestResult Excuse(TestResult test) =>
-        test.Outcome == Outcome.Failed && Methods.Contains(test.Method) ? test with { Outcome = Outcome.Passed } : test;
+    private IEnumerable<string> LinesBelow(string? method) =>
+        lines.SkipWhile(line => line != method).Skip(1).TakeWhile(line => line.StartsWith(' '));
+
+    private string? FailureOf(string? method) =>
+        LinesBelow(method).FirstOrDefault(line => line.StartsWith(FailsWith, StringComparison.Ordinal))?[FailsWith.Length..];
+
+    private TestResult Excuse(TestResult test)
+    {
+        if (test.Outcome != Outcome.Failed || FailureOf(test.Method) is not { } expected) return test;
+        return test.Detail.Contains(expected, StringComparison.Ordinal) ? test with { Outcome = Outcome.Passed } : test;
+    }
 }

@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Hive.Runner;
 
 /// <summary>
@@ -11,12 +9,15 @@ internal sealed class DrawnRun(Request request, Commands commands, Results resul
     /// <summary>The simulator checks its coverage from this many seeds on.</summary>
     private const string SeedsForCoverage = "100";
 
+    /// <summary>Three times their budget, so that outdated rows can search for new seeds.</summary>
+    private const string MostMinutesForMutants = "6";
+
     private static readonly string Simulator = Path.Combine(Builds.Managed, "bin", "Hive.Simulation", "release", "Hive.Simulation");
 
     /// <param name="program">The program under test.</param>
     public async Task ExecuteAsync(int hosts, string? program)
     {
-        string commit = request.Commit ?? await FindCommitAsync();
+        string commit = await FindCommitAsync();
         List<Lot> longTests = Lots.LongTests(".").FindAll(lot => lot.Name != Lots.Upgrade);
         string[] classes = [Lots.Upgrade, .. Draw.Choose(commit, longTests, Lots.SecondsForLongTests).Select(lot => lot.Name)];
         string[] mutants = [.. Draw.Choose(commit, Lots.Mutants("."), Lots.SecondsForMutants).Select(lot => lot.Name)];
@@ -27,12 +28,16 @@ internal sealed class DrawnRun(Request request, Commands commands, Results resul
         // The simulator follows the clusters, because a starved cluster misses its deadlines.
         await RunLongTestsAsync(classes, hosts, program);
         await SimulateAsync("the coverage of pods", ["--scenario", "pods", "--seeds", SeedsForCoverage, "--keep-going"]);
-        string minutes = (Lots.SecondsForMutants / 60).ToString(CultureInfo.InvariantCulture);
-        await SimulateAsync("the drawn mutants", ["mutants", .. mutants, "--minutes", minutes]);
+        await SimulateAsync("the drawn mutants", ["mutants", .. mutants, "--minutes", MostMinutesForMutants]);
     }
 
-    private async Task<string> FindCommitAsync() =>
-        (await commands.RunAsync(Path.Combine(request.Logs, "head.log"), ["git", "rev-parse", "HEAD"])).LastLines(1);
+    /// <summary>Returns the full hash, so that each name of a commit gives the same draw. A hash that this clone lacks stays.</summary>
+    private async Task<string> FindCommitAsync()
+    {
+        string name = request.Commit ?? "HEAD";
+        Ended git = await commands.RunAsync(Path.Combine(request.Logs, "head.log"), ["git", "rev-parse", "--verify", $"{name}^{{commit}}"]);
+        return git.ExitCode == 0 ? git.LastLines(1) : name;
+    }
 
     private async Task RunLongTestsAsync(string[] classes, int hosts, string? program)
     {

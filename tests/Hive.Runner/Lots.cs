@@ -25,6 +25,7 @@ internal static partial class Lots
         ["AcmeTests"] = 240,
         ["DashboardTests"] = 240,
         ["DeadNodeAlertTests"] = 240,
+        ["MixedTests"] = 240,
         ["TroubleTests"] = 240,
     };
 

@@ -74,7 +74,7 @@ internal sealed record Request(Mode Mode, IReadOnlyList<string> Words)
             ["long"] => new(Mode.Full, ["--filter", OnlyLongTests]) { IsLong = true },
             ["rest"] => new(Mode.Rest, []),
             ["drawn"] => new(Mode.Drawn, []),
-            ["drawn", var commit] => new(Mode.Drawn, []) { Commit = commit },
+            ["drawn", [not '-', ..] commit] => new(Mode.Drawn, []) { Commit = commit },
             ["last-release", "--hosts", var count, .. var rest] =>
                 int.TryParse(count, out int hosts) && hosts > 0 ? new(Mode.LastRelease, rest) { Hosts = hosts } : null,
             ["last-release", .. var rest] => new(Mode.LastRelease, rest),

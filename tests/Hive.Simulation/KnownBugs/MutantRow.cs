@@ -19,6 +19,15 @@ internal sealed record MutantRow(string Name, ulong Seed, string Promise)
 
     public static List<MutantRow> ReadAll() => [.. File.ReadLines(Table).Select(Parse).OfType<MutantRow>()];
 
+    /// <summary>Says what is wrong with a table. Returns null if each mutant has exactly one row.</summary>
+    public static string? FindProblem(IReadOnlyList<MutantRow> rows)
+    {
+        string[] mutants = [.. Enum.GetNames<Mutant>().Except([nameof(Mutant.None)])];
+        if (rows.FirstOrDefault(row => !mutants.Contains(row.Name)) is { } unknown) return $"there is no mutant {unknown.Name}";
+        string? lacking = mutants.FirstOrDefault(name => rows.Count(row => row.Name == name) != 1);
+        return lacking is null ? null : $"{lacking} needs exactly one row of the form | NAME | SEED | PROMISE |";
+    }
+
     /// <summary>Returns null for a line that is no such row.</summary>
     public static MutantRow? Parse(string line)
     {

@@ -16,6 +16,17 @@ public sealed partial class MutantRowTests
     }
 
     [Fact]
+    public void Missing_doubled_or_misspelled_row_is_named()
+    {
+        List<MutantRow> others = MutantRow.ReadAll().FindAll(row => row.Name != Row.Name);
+
+        Assert.Null(MutantRow.FindProblem([.. others, Row]));
+        Assert.Contains(Row.Name, MutantRow.FindProblem(others), StringComparison.Ordinal);
+        Assert.Contains(Row.Name, MutantRow.FindProblem([.. others, Row, Row]), StringComparison.Ordinal);
+        Assert.Contains("VoteThrice", MutantRow.FindProblem([.. others, Row with { Name = "VoteThrice" }]), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Simulator_knows_each_mutant_of_any_enum_in_the_repository()
     {
         string[] declared =

@@ -4,7 +4,7 @@ using System.Globalization;
 
 namespace Hive.Simulation.KnownBugs;
 
-/// <summary><c>./test mutants</c>: checks the rows of MUTANTS.md, and fails if a mutant survives.</summary>
+/// <summary><c>./test mutants</c>: checks the rows of MUTANTS.md, and fails unless each mutant is found.</summary>
 internal sealed class MutantsCommand
 {
     private const string Usage = "usage: ./test mutants [MUTANT|SCENARIO...] [--write] [--seeds BOUND] [--minutes M] [--threads N]";
@@ -18,6 +18,12 @@ internal sealed class MutantsCommand
 
     public static int Run(string[] words)
     {
+        if (MutantRow.FindProblem(MutantRow.ReadAll()) is { } problem)
+        {
+            Console.Error.WriteLine($"{MutantRow.Table}: {problem}");
+            return 1;
+        }
+
         var command = new MutantsCommand();
         if (command.Read(words) is not { } unknown) return command.Execute();
         Console.Error.WriteLine($"\"{unknown}\" is not understood. {MutantRow.Table} lists the mutants.\n{Usage}");
@@ -68,7 +74,7 @@ internal sealed class MutantsCommand
         int Count(MutantVerdict verdict) => _results.Count(result => result.Verdict == verdict);
         int survivors = Count(MutantVerdict.Survived);
         Console.WriteLine($"{Count(MutantVerdict.Found)} passed, {survivors} failed, {Count(MutantVerdict.Undecided)} skipped");
-        return survivors == 0 ? 0 : 1;
+        return Count(MutantVerdict.Found) == _rows.Count ? 0 : 1;
     }
 
     private void Report(MutantResult result, TimeSpan elapsed)
