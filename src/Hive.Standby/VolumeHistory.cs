@@ -86,9 +86,10 @@ public sealed class VolumeHistory
         SnapshotPlace place = Locate(snapshot, label);
         if (!IsForked(place)) return false;
 
-        // A primary keeps its former writable copy, which has all writes of its snapshots.
+        // A primary keeps its former writable copy, which has all writes of its snapshots. After a planned move it deletes that copy.
         bool isOwn = _branches.Any(branch => branch.Node == node && branch.Epoch == snapshot.Epoch);
-        return !isOwn && !MayBePromoted(node, snapshot) && !IsUndone(place);
+        bool isInKeptCopy = isOwn && !WasHandedOver(place);
+        return !isInKeptCopy && !MayBePromoted(node, snapshot) && !IsUndone(place);
     }
 
     /// <summary>True if the present data descends from another snapshot with the same number. The branches cannot show that.</summary>
@@ -172,6 +173,10 @@ public sealed class VolumeHistory
         }
         return [.. found];
     }
+
+    /// <summary>True if a later epoch has begun with the writes of a snapshot.</summary>
+    private bool WasHandedOver(SnapshotPlace place) =>
+        _branches.Any(branch => branch.Epoch > place.Snapshot.Epoch && branch.Base is { } start && Contains(start, place));
 
     private bool IsUndone(SnapshotPlace place) => _branches.Any(branch => branch.Undone is { } undone && Contains(undone, place));
 

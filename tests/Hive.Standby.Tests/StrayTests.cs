@@ -38,6 +38,18 @@ public sealed class StrayTests
         Assert.Equal(new ReplicaStep.KeepFork(At(9)), step);
     }
 
+    [Theory]
+    [InlineData(9, true)]
+    [InlineData(12, false)]
+    public void Own_snapshot_stays_if_it_was_handed_over_and_the_data_went_back_behind_it(int number, bool isStray)
+    {
+        StandbyRecord moved = PromotedFrom(new SnapshotPlace(At(9), Listed));
+        var back = new VolumeBranch(30, 30, "b", new SnapshotPlace(At(4), Listed));
+        var history = new VolumeHistory(moved with { Epoch = 30, Primary = "b", Base = At(4), Branches = [.. moved.Branches, back] });
+
+        Assert.Equal(isStray, history.IsStray("a", At(number), Listed));
+    }
+
     /// <summary>The node c has taken over from a, with this snapshot.</summary>
     private static StandbyRecord PromotedFrom(SnapshotPlace start)
     {
