@@ -86,10 +86,11 @@ public sealed class VolumeHistory
         SnapshotPlace place = Locate(snapshot, label);
         if (!IsForked(place)) return false;
 
-        // A primary keeps its former writable copy, which has all writes of its snapshots. After a planned move it deletes that copy.
+        // A primary keeps its former writable copy, which has all writes of its snapshots. If a later epoch has
+        // begun with those writes, the node may have deleted that copy, or lost it by going back.
         bool isOwn = _branches.Any(branch => branch.Node == node && branch.Epoch == snapshot.Epoch);
-        bool isInKeptCopy = isOwn && !WasHandedOver(place);
-        return !isInKeptCopy && !MayBePromoted(node, snapshot) && !IsUndone(place);
+        bool isInKeptCopy = (isOwn || MayBePromoted(node, snapshot)) && !WasHandedOver(place);
+        return !isInKeptCopy && !IsUndone(place);
     }
 
     /// <summary>True if the present data descends from another snapshot with the same number. The branches cannot show that.</summary>

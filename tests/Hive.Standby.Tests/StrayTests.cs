@@ -50,6 +50,18 @@ public sealed class StrayTests
         Assert.Equal(isStray, history.IsStray("a", At(number), Listed));
     }
 
+    [Fact]
+    public void Promoted_snapshot_beyond_the_recorded_base_stays_if_the_data_went_back_behind_it()
+    {
+        StandbyRecord promoted = PromotedFrom(new SnapshotPlace(At(5), Listed));
+        var mount = new VolumeBranch(Listed + 3, 20, "c", new SnapshotPlace(At(6), Listed));
+        var back = new VolumeBranch(30, 30, "b", new SnapshotPlace(At(4), Listed));
+        StandbyRecord record = promoted with { Epoch = 30, Primary = "b", Base = At(4), Branches = [.. promoted.Branches, mount, back] };
+
+        Assert.False(new VolumeHistory(promoted).IsStray("c", At(6), Listed));
+        Assert.True(new VolumeHistory(record).IsStray("c", At(6), Listed));
+    }
+
     /// <summary>The node c has taken over from a, with this snapshot.</summary>
     private static StandbyRecord PromotedFrom(SnapshotPlace start)
     {
