@@ -24,7 +24,7 @@ internal sealed record ClaimEntry(
     [JsonIgnore]
     public string Subject => Namespace.Length > 0 ? $"{Namespace}/{Claim}" : $"volume {Claim}";
 
-    private string Remark => Reason.Length > 0 ? $" ({Reason})" : "";
+    private string ReasonInBrackets => Reason.Length > 0 ? $" ({Reason})" : "";
 
     public static ClaimEntry Copied(PersistentVolumeClaim claim, long bytes) =>
         new(claim.Namespace, claim.Name, ClaimOutcome.Copied, bytes);
@@ -38,8 +38,8 @@ internal sealed record ClaimEntry(
 
     public override string ToString() => Outcome switch
     {
-        ClaimOutcome.Copied => $"{Subject}: copied, {VolumeRow.Size(Bytes)}{Remark}",
-        ClaimOutcome.Empty => $"{Subject}: empty{Remark}",
+        ClaimOutcome.Copied => $"{Subject}: copied, {VolumeRow.Size(Bytes)}{ReasonInBrackets}",
+        ClaimOutcome.Empty => $"{Subject}: empty{ReasonInBrackets}",
         _ => $"{Subject}: left out: {Reason}",
     };
 }
