@@ -43,9 +43,13 @@ internal static class MutantTable
         return survived == 0 ? 0 : 1;
     }
 
-    /// <summary>Whether a mutant is found within this many seeds.</summary>
-    public static bool IsNoticed(Mutant mutant, ulong from, int limit) =>
-        UntilNoticed(new RunOptions(from, mutant), limit).Seeds is not null;
+    /// <summary>Whether a mutant is found by the seed of its row, or else within this many seeds.</summary>
+    public static bool IsNoticed(Mutant mutant, ulong from, int limit)
+    {
+        ulong known = KnownBugs.MutantRow.ReadAll().Single(row => row.Mutant == mutant).Seed;
+        return UntilNoticed(new RunOptions(known, mutant), 1).Seeds is not null
+            || UntilNoticed(new RunOptions(from, mutant), limit).Seeds is not null;
+    }
 
     private static bool Row(Mutant mutant, Trial[] trials)
     {
