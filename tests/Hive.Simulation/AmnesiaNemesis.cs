@@ -39,7 +39,7 @@ internal sealed class AmnesiaNemesis(Timeline timeline, Trace trace, SimRandom r
     /// The member loses its whole disk, and gets the folder of the keys from another member. At first
     /// it reaches no present member. Removed members that still run can reach it.
     /// </summary>
-    private void ReplaceMachine(SimMember member)
+    public void ReplaceMachine(SimMember member)
     {
         if (cluster.Leader is not { } leader) return;
         MemberId[] present = [.. leader.Membership.Members.Select(other => other.Id)];

@@ -90,6 +90,8 @@ internal sealed class Nemesis
         KeepStarting();
     }
 
+    public void StartFormerFounder() => new FormerFounderNemesis(_timeline, _cluster, _amnesia.ReplaceMachine).Start();
+
     /// <summary>Ends all faults and starts all members.</summary>
     public void Heal()
     {

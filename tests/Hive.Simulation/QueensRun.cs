@@ -48,9 +48,7 @@ internal sealed class QueensRun : IRun
         _options = options;
         var random = new SimRandom(options.Seed);
         _trace = new Trace(_timeline, options.Trace);
-        _plan = options.Scenario == Scenario.Moves
-            ? MovesPlan.Draw(random.Fork(), options.Without, options.Length)
-            : QueensPlan.Draw(random.Fork(), options.Without, options.Length);
+        _plan = DrawPlan(random.Fork(), options);
         _committed = new CommittedLog(_model);
         _history = new HistoryChecker(_committed, _model);
         _locks = new LockChecker(_timeline);
@@ -67,6 +65,7 @@ internal sealed class QueensRun : IRun
         foreach (var client in _lockers) client.Start();
         foreach (var client in _watches) client.Start();
         _nemesis.Start();
+        if (FormerFounderNemesis.Plays(_options)) _nemesis.StartFormerFounder();
         _moves?.Start();
         _timeline.RunUntil(_plan.Length);
         _nemesis.Heal();
@@ -85,6 +84,13 @@ internal sealed class QueensRun : IRun
             return;
         }
         foreach (var client in _watches) client.CheckComplete(complete);
+    }
+
+    private static QueensPlan DrawPlan(SimRandom random, RunOptions options)
+    {
+        if (options.Scenario == Scenario.Moves) return MovesPlan.Draw(random, options.Without, options.Length);
+        if (FormerFounderNemesis.Plays(options)) return FormerFounderNemesis.Plan(random, options);
+        return QueensPlan.Draw(random, options.Without, options.Length);
     }
 
     /// <summary>Runs until the condition holds, or until the time limit.</summary>
