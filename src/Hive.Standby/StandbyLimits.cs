@@ -33,6 +33,9 @@ public static class StandbyLimits
     /// <summary>The leader learns of a rollout afterwards. The snapshot from before it must still be among these.</summary>
     public const int RecentSnapshots = 4;
 
+    /// <summary>A primary keeps this number of snapshots after the last one that its standby has confirmed.</summary>
+    public const int UnconfirmedSnapshots = 16;
+
     /// <summary>A fenced primary may still deliver the snapshot in transfer, and one more.</summary>
     public const int PromotableSnapshots = 3;
 

@@ -113,6 +113,23 @@ public sealed class HistoryTests
         Assert.False(history.IsStray("b", At(7), Mount));
     }
 
+    [Fact]
+    public void Primary_keeps_the_snapshots_that_can_show_that_it_went_back()
+    {
+        StandbyRecord record = Fresh with { Reached = new SnapshotPlace(At(30) with { UnixSeconds = 3 }, Fresh.Epoch) };
+        var state = new ReplicaFacts
+        {
+            LinkedEpoch = Fresh.Epoch,
+            Snapshots = [.. Enumerable.Range(1, 50).Select(At)],
+            Delivered = At(5),
+            Ahead = At(40) with { UnixSeconds = 4 },
+        };
+
+        IEnumerable<long> kept = Prune(record, state).Select(snapshot => (long)snapshot.Number);
+
+        Assert.Equal([.. Enumerable.Range(5, 1 + StandbyLimits.UnconfirmedSnapshots), 30, 40, 47, 48, 49, 50], kept);
+    }
+
     private static TemplateSet Templates(string only) => new(new HashSet<string> { only }, only);
 
     private static SnapshotId At(int seconds) => new(Fresh.Epoch, seconds, seconds);

@@ -31,10 +31,20 @@ internal static class HistoryRules
     public static StandbyRecord WithMount(StandbyRecord next, VolumeStanding volume, VolumeGroup group)
     {
         if (FindNewMount(volume) is not { } mount) return next;
-        var branch = new VolumeBranch(mount, next.Epoch, next.Primary, volume.PrimaryTip);
+        var branch = new VolumeBranch(mount, next.Epoch, next.Primary, volume.PrimaryTip)
+        {
+            RepeatsFrom = FindRepetitionInSetback(volume),
+        };
 
         // The serial passes those that the queens have given out and forgotten, if they went back too.
         return next with { Branches = volume.History.With(branch), Serial = Math.Max(next.Serial, group.UnixSeconds) };
+    }
+
+    /// <summary>Finds the first number that a primary which went back has given out again. Returns null if there is none.</summary>
+    private static SnapshotId? FindRepetitionInSetback(VolumeStanding volume)
+    {
+        if (volume.Record.Setback is null || volume.PrimaryTip is not { } tip) return null;
+        return volume.FindFirstRepetition(volume.Record.Primary, tip.Snapshot);
     }
 
     /// <summary>Returns the primary's mount if the record does not list it yet. Otherwise returns null.</summary>

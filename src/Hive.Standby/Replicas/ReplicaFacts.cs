@@ -35,6 +35,9 @@ public sealed record ReplicaFacts
     /// <summary>The last snapshot that the standby has confirmed to this process.</summary>
     public SnapshotId? Delivered { get; init; }
 
+    /// <summary>A snapshot of the standby whose writes this primary lacks.</summary>
+    public SnapshotId? Ahead { get; init; }
+
     /// <summary>The newest snapshot whose moment all partners have on this node. Null if none is known.</summary>
     public SnapshotId? Common { get; init; }
 

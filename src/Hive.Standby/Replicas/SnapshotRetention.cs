@@ -20,6 +20,7 @@ public static class SnapshotRetention
         [
             .. all.TakeLast(StandbyLimits.RecentSnapshots),
             .. Hourly(all),
+            .. PossibleRivals(record, state),
             .. all.Where(snapshot => marked.Any(snapshot.SharesMomentWith)),
         ];
 
@@ -39,6 +40,22 @@ public static class SnapshotRetention
     {
         SnapshotId?[] pending = [record.Prepared?.Snapshot, record.PendingRollback?.Goal, record.Change?.Snapshot];
         return record.UndoPoints.Select(point => point.Snapshot).Concat(pending.OfType<SnapshotId>());
+    }
+
+    /// <summary>
+    /// The primary's snapshots whose numbers the standby may know with other writes. If the machine has
+    /// resumed with an older memory, only they show that it went back.
+    /// </summary>
+    private static IEnumerable<SnapshotId> PossibleRivals(StandbyRecord record, ReplicaFacts state)
+    {
+        if (state.LinkedEpoch != record.Epoch) return [];
+        SnapshotId[] own = [.. state.Snapshots.Where(snapshot => snapshot.Epoch == record.Epoch)];
+        SnapshotId? confirmed = state.Delivered ?? record.Protected?.Snapshot;
+        IEnumerable<SnapshotId> unconfirmed = own.Where(snapshot => snapshot.Number > confirmed?.Number);
+
+        SnapshotId?[] known = [state.Ahead, record.Reached?.Snapshot];
+        IEnumerable<SnapshotId> rivals = own.Where(snapshot => known.OfType<SnapshotId>().Any(snapshot.IsRivalOf));
+        return unconfirmed.Take(StandbyLimits.UnconfirmedSnapshots).Concat(rivals);
     }
 
     private static bool IsStandbyWithPartners(StandbyRecord record, ReplicaFacts state) =>

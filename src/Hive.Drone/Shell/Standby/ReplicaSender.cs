@@ -22,6 +22,9 @@ internal sealed class ReplicaSender(StandbyRecord first, IReplicaStore store, Re
     /// <summary>The last snapshot that the standby has confirmed together with those of all partners.</summary>
     public SnapshotId? Protected { get; private set; }
 
+    /// <inheritdoc cref="ReplicaFacts.Ahead"/>
+    public SnapshotId? Ahead { get; private set; }
+
     public string? Problem { get; private set; }
 
     public long? LagSeconds => Volatile.Read(ref _protectedAt) is not Never and var at
@@ -109,8 +112,8 @@ internal sealed class ReplicaSender(StandbyRecord first, IReplicaStore store, Re
         try
         {
             IReadOnlyList<SnapshotId> theirs = await site.Peers.ListAsync(peer, folder, cancellation);
-            SnapshotId? ahead = ReplicaPlanner.FindAhead(own.Snapshots.Last(one => one.Epoch == first.Epoch), own.Snapshots, theirs);
-            if (ahead is not null) return $"it has a snapshot of {ahead.Taken} whose writes {site.Node} lacks";
+            Ahead = ReplicaPlanner.FindAhead(own.Snapshots.Last(one => one.Epoch == first.Epoch), own.Snapshots, theirs);
+            if (Ahead is { } ahead) return $"it has a snapshot of {ahead.Taken} whose writes {site.Node} lacks";
             if (theirs.Contains(snapshot)) return null;
             SnapshotId? parent = _sendsWhole ? null : ReplicaPlanner.CommonParent(own.Snapshots, theirs);
             Task WriteAsync(Stream stream) => store.SendAsync(snapshot, parent, stream, cancellation);
