@@ -156,7 +156,12 @@ internal sealed class Cluster : IMemberWatcher
     /// </summary>
     public void MakeVersionsKnown()
     {
-        if (_plan.Versions == Versions.Old || Leader is not { } leader) return;
+        if (Leader is { } leader) MakeVersionsKnown(leader);
+    }
+
+    public void MakeVersionsKnown(SimMember leader)
+    {
+        if (_plan.Versions == Versions.Old) return;
         foreach (var known in leader.Core!.Raft.Membership.Members)
         {
             if (Find(known.Id)!.IsRetired) continue;

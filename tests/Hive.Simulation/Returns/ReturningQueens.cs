@@ -81,8 +81,8 @@ internal sealed class ReturningQueens
     public void RestartMembers()
     {
         foreach (SimMember member in Cluster.Members.Where(member => member.Dismissal is null)) member.Start();
-        // A removed member that was recovered has no attributes until it announces them.
-        Cluster.MakeVersionsKnown();
+        // A removed member that was recovered has no attributes until it announces them. Each history has its own leader.
+        foreach (SimMember leader in Cluster.Members.Where(member => member.IsLeader)) Cluster.MakeVersionsKnown(leader);
     }
 
     /// <summary>Checks what Hive says about the queens. The owner recovers the cluster if Hive asks for that.</summary>
