@@ -17,6 +17,9 @@ internal sealed class ReplicaChecker
 
     /// <summary>Each state that the first and the last volume have had at the same time.</summary>
     private readonly HashSet<(BigInteger, BigInteger)> _moments = [(0, 0)];
+
+    /// <summary>All writes that the writable copy of an epoch has ever had, in any history of its node.</summary>
+    private readonly Dictionary<(string Folder, string Node, long? Epoch), BigInteger> _writesOfCopies = [];
     private bool _acceptsMixedMoments;
     private bool _isRestoringQueens;
 
@@ -77,6 +80,10 @@ internal sealed class ReplicaChecker
             if (disk.IsFull || disk.PausedUntil > _world.Timeline.Now) continue;
             LedgerOf(writer.Folders[volume]).Write(writer.Files[volume], _world.Timeline.Now);
             _moments.Add(writer.Moment);
+
+            string folder = writer.Folders[volume];
+            var copy = (folder, writer.Drone.Name, disk.ByFolder.GetValueOrDefault(folder)?.LinkedEpoch);
+            _writesOfCopies[copy] = _writesOfCopies.GetValueOrDefault(copy) | writer.Files[volume].Writes;
         }
     }
 
@@ -177,8 +184,10 @@ internal sealed class ReplicaChecker
     private void NoteAdoptedFailover(WriteLedger ledger, StandbyFailover failover)
     {
         SimImages? images = _world.Names.HolderOf(failover.From)?.Disk.Claims.Images;
-        if (images?.ByFolder.GetValueOrDefault(ledger.Folder)?.LinkedEpoch != failover.Epoch) return;
-        ledger.Forget(images.LinkedFiles(ledger.Folder)!.Writes & ~WriteLedger.Before(StatedMoments.Of(failover.BackTo)));
+        bool isLinked = images?.ByFolder.GetValueOrDefault(ledger.Folder)?.LinkedEpoch == failover.Epoch;
+        BigInteger writes = _writesOfCopies.GetValueOrDefault((ledger.Folder, failover.From, failover.Epoch));
+        if (isLinked) writes |= images!.LinkedFiles(ledger.Folder)!.Writes;
+        ledger.Forget(writes & ~WriteLedger.Before(StatedMoments.Of(failover.BackTo)));
     }
 
     private void NoteSetback(StandbyRecord record)

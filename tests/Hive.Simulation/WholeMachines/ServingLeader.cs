@@ -40,9 +40,15 @@ internal sealed class ServingLeader : IConsensus
     /// <summary>How often the drones got a leader that lacks acknowledged writes.</summary>
     public int Rollbacks { get; private set; }
 
-    /// <summary>True if the owner has recovered a member that never had the claims, and no other member leads.</summary>
-    public bool HasLostClaims =>
-        _leadership is null && _cluster.Members.Any(member => Leads(member) && !KnowsClaims(member));
+    /// <summary>True if the owner has recovered a member that never had the claims, and real drones would follow it.</summary>
+    public bool HasLostClaims
+    {
+        get
+        {
+            IEnumerable<SimMember> withoutClaims = _cluster.Members.Where(member => Leads(member) && !KnowsClaims(member));
+            return withoutClaims.Any(member => Member is null || member.Core!.Raft.Epoch > Member.Core!.Raft.Epoch);
+        }
+    }
 
     public LogTime Now => Member?.Core!.Raft.Now.Log ?? _world.Log.Store.LastStamp.Log;
 
