@@ -219,6 +219,49 @@ public sealed class PrimaryPlannerTests
     }
 
     [Fact]
+    public void Claim_adopts_a_forgotten_move_with_its_partner_although_its_own_serial_is_higher()
+    {
+        StandbyRecord moved = Well.Next() with { Epoch = Well.Serial + 1, Primary = "b", Standby = "a", Base = At(3) };
+        StandbyRecord restored = Well with { IsUnconfirmed = true };
+        StandbyRecord raised = restored with { Serial = moved.Serial + 100 };
+        VolumeStanding data = Volume(restored, Serving(3), Copy(3) with { Record = moved with { Partners = ["log"] } });
+        VolumeStanding log = Volume(raised, Serving(3), Copy(3) with { Record = moved with { Partners = ["data"] } });
+
+        StandbyRecord[] next = Plan(data, log with { Name = "log" });
+
+        Assert.Equal(["b", "b"], next.Select(record => record.Primary));
+        Assert.True(next[1].Serial > raised.Serial);
+    }
+
+    [Fact]
+    public void Claim_does_not_return_to_an_earlier_epoch_without_its_partner()
+    {
+        StandbyRecord present = Well.Next() with { Epoch = Well.Serial + 1, Base = At(3), IsUnconfirmed = true };
+        StandbyRecord ofFork = Well with { Primary = "b", Standby = null, Serial = present.Serial + 100 };
+        VolumeStanding data = Volume(present with { Partners = ["log"] }, Serving(3), Copy(3) with { Record = ofFork });
+        VolumeStanding log = Volume(present with { Partners = ["data"] }, Serving(3), Copy(3));
+
+        StandbyRecord[] next = Plan(data, log);
+
+        Assert.Equal([present.Epoch, present.Epoch], next.Select(record => record.Epoch));
+        Assert.True(next[0].Serial > ofFork.Serial);
+    }
+
+    [Theory]
+    [InlineData(null, true)]
+    [InlineData("a", false)]
+    public void Claims_of_one_pod_are_confirmed_together_and_by_one_consent(string? accepted, bool staysUnconfirmed)
+    {
+        StandbyRecord restored = Well with { IsUnconfirmed = true };
+        VolumeStanding proven = Volume(restored with { Standby = null, Accepted = accepted }, Serving(3), standby: null);
+        VolumeStanding waiting = Volume(restored, Serving(3), standby: null) with { Name = "log" };
+
+        StandbyRecord[] next = Plan(proven, waiting);
+
+        Assert.Equal([staysUnconfirmed, staysUnconfirmed], next.Select(record => record.IsUnconfirmed));
+    }
+
+    [Fact]
     public void Node_with_a_forgotten_copy_returns_into_the_record_under_the_same_serial()
     {
         StandbyRecord next = RestoreRules.Recall(Well, ["a", "c"])!;

@@ -148,7 +148,7 @@ internal sealed partial class StandbyKeeper
     {
         WriteIntent intent = WriteIntent.OfServer(Binder, "hive-volumes") with { Term = _term };
         IEnumerable<Pod> pods = volumes.Zip(group.Volumes)
-            .SelectMany(pair => pair.First.Pods.Where(pod => VolumeUsers.MustStop(pod, pair.Second)));
+            .SelectMany(pair => pair.First.Pods.Where(pod => VolumeUsers.MustStop(pod, pair.Second, group)));
         foreach (Pod pod in pods.DistinctBy(pod => pod.Metadata.Uid))
         {
             bool isDead = _memory.IsFenced(pod.Spec.NodeName);

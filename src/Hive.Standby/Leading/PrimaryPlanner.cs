@@ -28,7 +28,7 @@ public static class PrimaryPlanner
 
     private static StandbyRecord[]? Decide(VolumeGroup group)
     {
-        StandbyRecord[]? confirmed = group.TryEach(volume => RestoreRules.Confirm(volume, group));
+        StandbyRecord[]? confirmed = RestoreRules.Confirm(group);
         if (confirmed is not null) return confirmed;
 
         bool awaitsWitness = group.Volumes.Any(volume => volume.Record.IsUnconfirmed);

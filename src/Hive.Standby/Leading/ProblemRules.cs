@@ -51,12 +51,12 @@ internal static class ProblemRules
 
     private static StandbyProblem ExplainDoubt(VolumeStanding volume, VolumeGroup group)
     {
-        if (RestoreRules.IsProvenOrAccepted(volume) && RestoreRules.FindNodeWithOldPod(volume) is { } node)
+        if (RestoreRules.IsProvenOrAccepted(group) && RestoreRules.FindNodeWithOldPod(group) is { } node)
         {
             string wait = $"the cluster went back, and a pod on {node} must stop before the copy on {volume.Record.Primary} is used";
             return new StandbyProblem(wait, StopsPods: true, Offer: null);
         }
-        string? witness = RestoreRules.FindMissingWitness(volume);
+        string? witness = RestoreRules.FindMissingWitness(group);
         string? offer = CanPrimaryGoOn(volume) ? volume.Record.Primary : FailoverRules.FindOffer(volume, group);
         string text = $"the cluster was restored, and {witness} has not said which copy is the newest";
 

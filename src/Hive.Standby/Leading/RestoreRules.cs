@@ -4,6 +4,10 @@ namespace Hive.Standby;
 /// Finds the true record after a restore of an older state. Only a standby is promoted, and a primary
 /// stores the name of its standby before it sends. So if neither knows a newer record, no other node took over.
 /// </summary>
+/// <remarks>
+/// The higher serial wins. The serials of two histories can have one order for a volume, and another one
+/// for its partner. The later epoch then wins for both.
+/// </remarks>
 public static class RestoreRules
 {
     /// <summary>True if a node has an image of a volume, or still acts on a role that it remembers.</summary>
@@ -27,19 +31,83 @@ public static class RestoreRules
         return forgotten.Length == 0 ? null : record with { Retired = [.. record.Retired, .. forgotten] };
     }
 
-    /// <summary>Returns null if the record stays as it is.</summary>
-    internal static StandbyRecord? Confirm(VolumeStanding volume, VolumeGroup group)
+    /// <summary>
+    /// Returns null if the records stay as they are. The volumes of a group are confirmed together,
+    /// because a node that one of them waits for may know newer records of all.
+    /// </summary>
+    internal static StandbyRecord[]? Confirm(VolumeGroup group)
+    {
+        StandbyRecord[]? adopted = group.TryEach(volume => FollowNewer(volume, group) ?? FollowPartner(volume, group));
+        if (adopted is not null) return [.. adopted.Select(record => record.WithoutConsent())];
+
+        if (!IsProvenOrAccepted(group) || FindNodeWithOldPod(group) is not null) return null;
+        return group.TryEach(volume => volume.Record.IsUnconfirmed ? Confirm(volume, group) : null);
+    }
+
+    /// <summary>True if the records' nodes have shown them to be the newest, or a user has accepted them without those nodes.</summary>
+    internal static bool IsProvenOrAccepted(VolumeGroup group) => group.Accepted is not null || FindMissingWitness(group) is null;
+
+    /// <summary>Finds a node whose pod has started under an older record, and still runs. Returns null if there is none.</summary>
+    internal static string? FindNodeWithOldPod(VolumeGroup group) => FindInUnconfirmed(group, FindNodeWithOldPod);
+
+    /// <summary>Finds a node that does not answer, or has lost its record with its disk. Returns null if there is none.</summary>
+    internal static string? FindMissingWitness(VolumeGroup group) => FindInUnconfirmed(group, FindMissingWitness);
+
+    private static string? FindInUnconfirmed(VolumeGroup group, Func<VolumeStanding, string?> find) =>
+        group.Volumes.Where(volume => volume.Record.IsUnconfirmed).Select(find).FirstOrDefault(node => node is not null);
+
+    private static string? FindNodeWithOldPod(VolumeStanding volume) =>
+        volume.Record.Nodes.FirstOrDefault(node => node != volume.Record.Primary && volume.ReportOf(node) is { IsHeld: true });
+
+    private static string? FindMissingWitness(VolumeStanding volume) =>
+        volume.Record.Nodes.Except(volume.Record.Retired).FirstOrDefault(node => volume.ReportOf(node)?.Record is null);
+
+    /// <summary>Finds the newest record that a node remembers. Returns null if the queens' record is at least as new.</summary>
+    private static StandbyRecord? FindNewer(VolumeStanding volume)
+    {
+        StandbyRecord? newest = volume.Reports.Values.Select(report => report.Record).MaxBy(known => known?.Serial);
+        return newest?.Serial > volume.Record.Serial ? newest : null;
+    }
+
+    private static StandbyRecord? FollowNewer(VolumeStanding volume, VolumeGroup group)
+    {
+        if (FindNewer(volume) is not { } newer) return null;
+        bool isOverruled = IsUnrelated(newer, volume) || LeavesPartnerBehind(newer, volume, group);
+        return isOverruled ? volume.Record with { Serial = newer.Serial + 1 } : Adopt(newer, volume, group);
+    }
+
+    /// <summary>True if a node's record would take a volume to an earlier epoch, and a partner would stay in its own.</summary>
+    private static bool LeavesPartnerBehind(StandbyRecord remembered, VolumeStanding volume, VolumeGroup group)
+    {
+        if (remembered.Epoch >= volume.Record.Epoch) return false;
+        IEnumerable<VolumeStanding> partners = group.Volumes.Where(other => volume.Record.Partners.Contains(other.Name));
+        return partners.Any(partner => FindNewer(partner)?.Primary != remembered.Primary);
+    }
+
+    /// <summary>True if a node's record is of an earlier time in which the volume had this class.</summary>
+    private static bool IsUnrelated(StandbyRecord remembered, VolumeStanding volume) =>
+        !volume.Record.IsUnconfirmed && remembered.Origin != volume.Record.Origin;
+
+    /// <summary>Adopts a later epoch that a partner adopts in this round, although its serial is lower.</summary>
+    private static StandbyRecord? FollowPartner(VolumeStanding volume, VolumeGroup group)
+    {
+        foreach (VolumeStanding partner in group.Volumes)
+        {
+            if (FindNewer(partner) is not { } theirs || IsUnrelated(theirs, partner)) continue;
+            if (theirs.Epoch <= partner.Record.Epoch || !theirs.Partners.Contains(volume.Name)) continue;
+
+            IEnumerable<StandbyRecord> remembered = volume.Reports.Values.Select(report => report.Record).OfType<StandbyRecord>();
+            StandbyRecord? own = remembered
+                .Where(record => record.Epoch > volume.Record.Epoch && record.Primary == theirs.Primary)
+                .MaxBy(record => record.Serial);
+            if (own is not null) return Adopt(own with { Serial = volume.Record.Serial + 1 }, volume, group);
+        }
+        return null;
+    }
+
+    private static StandbyRecord Confirm(VolumeStanding volume, VolumeGroup group)
     {
         StandbyRecord record = volume.Record;
-        StandbyRecord? newest = volume.Reports.Values.Select(report => report.Record).MaxBy(known => known?.Serial);
-        if (newest?.Serial > record.Serial)
-        {
-            // The node may remember an earlier time in which the volume had this class.
-            bool isUnrelated = !record.IsUnconfirmed && newest.Origin != record.Origin;
-            return isUnrelated ? record with { Serial = newest.Serial + 1 } : Adopt(newest, volume, group);
-        }
-        if (!record.IsUnconfirmed) return null;
-        if (!IsProvenOrAccepted(volume) || FindNodeWithOldPod(volume) is not null) return null;
 
         // The class ended with a plain folder on the primary. If that node has an image again, it went back to before the change.
         bool hasLostItsEnd = record.IsEnded && volume.LastPrimaryReport is { HasImage: true, HasFolder: false, IsBroken: false };
@@ -66,21 +134,9 @@ public static class RestoreRules
         };
     }
 
-    /// <summary>True if the record's nodes have shown it to be the newest, or a user has accepted it without them.</summary>
-    internal static bool IsProvenOrAccepted(VolumeStanding volume) =>
-        volume.Record.Accepted is not null || FindMissingWitness(volume) is null;
-
-    /// <summary>Finds a node whose pod has started under the older record, and still runs. Returns null if there is none.</summary>
-    internal static string? FindNodeWithOldPod(VolumeStanding volume) =>
-        volume.Record.Nodes.FirstOrDefault(node => node != volume.Record.Primary && volume.ReportOf(node) is { IsHeld: true });
-
-    /// <summary>Finds a node that does not answer, or has lost its record with its disk. Returns null if there is none.</summary>
-    internal static string? FindMissingWitness(VolumeStanding volume) =>
-        volume.Record.Nodes.Except(volume.Record.Retired).FirstOrDefault(node => volume.ReportOf(node)?.Record is null);
-
     private static StandbyRecord Adopt(StandbyRecord newer, VolumeStanding volume, VolumeGroup group)
     {
-        StandbyRecord adopted = newer with { IsUnconfirmed = true, Accepted = null };
+        StandbyRecord adopted = newer with { IsUnconfirmed = true };
 
         // A pod may be running on the primary of the older record.
         adopted = Recall(adopted, [volume.Record.Primary]) ?? adopted;

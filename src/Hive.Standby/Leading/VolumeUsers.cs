@@ -27,13 +27,13 @@ public static class VolumeUsers
     }
 
     /// <summary>True if the pod must be deleted, so that its successor starts on the right data.</summary>
-    public static bool MustStop(Pod pod, VolumeStanding volume)
+    public static bool MustStop(Pod pod, VolumeStanding volume, VolumeGroup group)
     {
         StandbyRecord record = volume.Record;
         if (pod.Spec.NodeName.Length == 0 || FindObstacle(pod) is not null) return false;
         if (record.IsUnconfirmed)
         {
-            return RestoreRules.IsProvenOrAccepted(volume) && pod.Spec.NodeName == RestoreRules.FindNodeWithOldPod(volume);
+            return RestoreRules.IsProvenOrAccepted(group) && pod.Spec.NodeName == RestoreRules.FindNodeWithOldPod(group);
         }
         bool holdsFormerData = !record.IsStarted && volume.CurrentPrimaryReport is { IsHeld: true, IsServing: false };
         return pod.Spec.NodeName != record.Primary || record.Change is not null || holdsFormerData;
