@@ -33,8 +33,14 @@ public static class StandbyLimits
     /// <summary>The leader learns of a rollout afterwards. The snapshot from before it must still be among these.</summary>
     public const int RecentSnapshots = 4;
 
-    /// <summary>A primary keeps this number of snapshots after the last one that its standby has confirmed.</summary>
+    /// <summary>A primary keeps this number of the first and of the last snapshots that its standby has not confirmed.</summary>
     public const int UnconfirmedSnapshots = 16;
+
+    /// <summary>
+    /// A primary takes at most this number of snapshots while it hears neither the leader nor its standby.
+    /// It is below <see cref="UnconfirmedSnapshots"/>, so all of them still exist when they are compared.
+    /// </summary>
+    public const int UnheardSnapshots = 12;
 
     /// <summary>A fenced primary may still deliver the snapshot in transfer, and one more.</summary>
     public const int PromotableSnapshots = 3;

@@ -120,14 +120,14 @@ public sealed class HistoryTests
         var state = new ReplicaFacts
         {
             LinkedEpoch = Fresh.Epoch,
-            Snapshots = [.. Enumerable.Range(1, 50).Select(At)],
+            Snapshots = [.. Enumerable.Range(1, 70).Select(At)],
             Delivered = At(5),
             Ahead = At(40) with { UnixSeconds = 4 },
         };
 
         IEnumerable<long> kept = Prune(record, state).Select(snapshot => (long)snapshot.Number);
 
-        Assert.Equal([.. Enumerable.Range(5, 1 + StandbyLimits.UnconfirmedSnapshots), 30, 40, 47, 48, 49, 50], kept);
+        Assert.Equal([.. Enumerable.Range(5, 17), 30, 40, .. Enumerable.Range(55, 16)], kept);
     }
 
     private static TemplateSet Templates(string only) => new(new HashSet<string> { only }, only);

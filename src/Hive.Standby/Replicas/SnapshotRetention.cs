@@ -51,11 +51,12 @@ public static class SnapshotRetention
         if (state.LinkedEpoch != record.Epoch) return [];
         SnapshotId[] own = [.. state.Snapshots.Where(snapshot => snapshot.Epoch == record.Epoch)];
         SnapshotId? confirmed = state.Delivered ?? record.Protected?.Snapshot;
-        IEnumerable<SnapshotId> unconfirmed = own.Where(snapshot => snapshot.Number > confirmed?.Number);
+        SnapshotId[] unconfirmed = [.. own.Where(snapshot => snapshot.Number > confirmed?.Number)];
 
         SnapshotId?[] known = [state.Ahead, record.Reached?.Snapshot];
         IEnumerable<SnapshotId> rivals = own.Where(snapshot => known.OfType<SnapshotId>().Any(snapshot.IsRivalOf));
-        return unconfirmed.Take(StandbyLimits.UnconfirmedSnapshots).Concat(rivals);
+        const int Kept = StandbyLimits.UnconfirmedSnapshots;
+        return [.. unconfirmed.Take(Kept), .. unconfirmed.TakeLast(Kept), .. rivals];
     }
 
     private static bool IsStandbyWithPartners(StandbyRecord record, ReplicaFacts state) =>

@@ -50,6 +50,8 @@ internal sealed class ReplicaPair : IReplicaPeers, IDisposable
     /// <summary>The number of sessions that each drone has got.</summary>
     public long Sessions { get; set; }
 
+    public bool IsStandbyCutOff { get; set; }
+
     public int Calls { get; private set; }
 
     public long LastStreamBytes { get; private set; }
@@ -171,6 +173,7 @@ internal sealed class ReplicaPair : IReplicaPeers, IDisposable
     public Task<IReadOnlyList<SnapshotId>> ListAsync(ReplicaPeer peer, string folder, CancellationToken cancellation)
     {
         Calls++;
+        if (IsStandbyCutOff) throw new IOException("the standby does not answer");
         return Task.FromResult(_replicas[peer.Node].Report!.Snapshots);
     }
 

@@ -100,6 +100,28 @@ public sealed class RestoredDiskTests
         Assert.Equal((1, "a", null), (pair.Sessions, pair.Record.Primary, pair.Record.LastFork));
     }
 
+    [Fact]
+    public async Task Primary_that_nobody_hears_keeps_each_snapshot_and_goes_on_when_the_standby_answers()
+    {
+        using var pair = new ReplicaPair();
+        await pair.StartAsync();
+        long confirmed = pair.Standby.Report!.Snapshots[^1].Number;
+        pair.IsStandbyCutOff = true;
+        for (int row = 1; row <= StandbyLimits.UnheardSnapshots + 2; row++)
+        {
+            await pair.RunAsync($"echo {row} >rows");
+            await pair.RoundAsync();
+        }
+
+        SnapshotId[] unheard = [.. pair.Primary.Report!.Snapshots.Where(snapshot => snapshot.Number > confirmed)];
+        Assert.Equal((StandbyLimits.UnheardSnapshots, confirmed + unheard.Length), (unheard.Length, unheard[^1].Number));
+
+        pair.IsStandbyCutOff = false;
+        await pair.RoundAsync();
+        string newest = pair.StandbyStore.FilesOf($"{pair.Standby.Report!.Snapshots[^1]}");
+        Assert.Equal($"{StandbyLimits.UnheardSnapshots + 2}", await ReplicaPair.ShellAsync(newest, "cat rows"));
+    }
+
     private static bool IsProtected(StandbyRecord record) => record is { IsSettled: true, HasCopy: true };
 
     /// <summary>Writes the rows "old" and "new". Returns a copy of the primary's disk from between them.</summary>

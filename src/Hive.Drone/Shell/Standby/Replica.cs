@@ -16,6 +16,9 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
     /// <summary>True once this process has seen that no plain folder has the volume's name.</summary>
     private bool _hasLackedFolder;
 
+    /// <summary>The number of snapshots since the last call of the leader or the last confirmation of the standby.</summary>
+    private int _unheardSnapshots;
+
     public IReplicaStore Store => store;
 
     public MountBranch Mount { get; } = new(store, site);
@@ -46,6 +49,13 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
 
     /// <summary>True if the node has the writable copy, and nothing has failed in this round.</summary>
     public bool CanProtect => _failure is null && _report is { IsServing: true } && !AwaitsLeader;
+
+    /// <summary>
+    /// True if a further snapshot must wait for the leader or the standby. The machine may have resumed with
+    /// an older memory, and its numbers would then pass the standby's without a trace.
+    /// </summary>
+    public bool AwaitsContact =>
+        Volatile.Read(ref _unheardSnapshots) >= StandbyLimits.UnheardSnapshots && Order.Record.Standby is not null;
 
     /// <summary>The label of the snapshots that this round takes.</summary>
     public long? Label => Order.AdmitsMounts ? Order.Record.Branches[^1].Id : null;
@@ -105,6 +115,19 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
         _hasLackedFolder |= !state.HasFolder;
         _report = Planner.Report(state) with { Problem = _problem, HadFolderAtStart = !_hasLackedFolder };
         return state with { Delivered = _sender?.Delivered, Ahead = _sender?.Ahead, AwaitsLeader = AwaitsLeader };
+    }
+
+    public void NoteSnapshot() => Interlocked.Increment(ref _unheardSnapshots);
+
+    /// <summary>The leader or the standby has seen the list of snapshots. Any thread may call this.</summary>
+    public void NoteContact() => Volatile.Write(ref _unheardSnapshots, 0);
+
+    /// <summary>Brings the newest snapshot of a report to the standby. Returns true if the standby has it.</summary>
+    public async Task<bool> TryDeliverAsync(ReplicaReport own, CancellationToken cancellation)
+    {
+        bool isDelivered = await Sender.TryDeliverAsync(Order, own, cancellation);
+        if (isDelivered) NoteContact();
+        return isDelivered;
     }
 
     public void DemandRoom()

@@ -17,6 +17,11 @@ internal sealed class ReplicaRound(IReadOnlyList<(Replica Replica, ReplicaOrder 
     /// <summary>Takes the node's role, sends what is new, and frees room. A failure becomes part of the reports.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
+        foreach (Replica replica in _replicas.Where(replica => replica.AwaitsContact && replica.CanProtect))
+        {
+            await replica.TryDeliverAsync(replica.Report!, cancellation);
+        }
+
         long asOf = site.Clock.GetTimestamp();
         await _snapshots.RunAsync("", () => PrepareTransfersAsync(cancellation));
         try
@@ -86,6 +91,7 @@ internal sealed class ReplicaRound(IReadOnlyList<(Replica Replica, ReplicaOrder 
     {
         Replica[] primaries = [.. _replicas.Where(replica => replica.CanProtect)];
         if (primaries.Length == 0 || AreSaved(primaries)) return primaries;
+        if (primaries.Any(replica => replica.AwaitsContact)) return [];
 
         Task taking = TakeAsync(primaries, cancellation);
         foreach (Replica replica in primaries) await replica.ReportFailureAsync(taking, cancellation);
@@ -103,7 +109,7 @@ internal sealed class ReplicaRound(IReadOnlyList<(Replica Replica, ReplicaOrder 
         bool isProtected = IsWholeGroup([.. _sending.Select(one => one.Replica)]);
         foreach ((Replica replica, ReplicaReport own) in _sending)
         {
-            isProtected &= await replica.Sender.TryDeliverAsync(replica.Order, own, cancellation);
+            isProtected &= await replica.TryDeliverAsync(own, cancellation);
         }
         if (!isProtected) return;
         foreach ((Replica replica, _) in _sending) replica.Sender.NoteProtected(asOf);
@@ -124,6 +130,7 @@ internal sealed class ReplicaRound(IReadOnlyList<(Replica Replica, ReplicaOrder 
         SnapshotDraft[] drafts = [.. primaries.Select(replica => new SnapshotDraft(replica.Store, $"{IdOf(replica)}"))];
         await CommonMoment.TakeAsync(site.Host, drafts, mayPause: true, cancellation);
         foreach (Replica replica in primaries) replica.Store.MarkWhole(IdOf(replica), replica.Label);
+        foreach (Replica replica in primaries) replica.NoteSnapshot();
         foreach (Replica replica in primaries) await replica.ObserveAsync(cancellation);
     }
 }

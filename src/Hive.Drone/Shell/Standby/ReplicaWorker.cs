@@ -26,6 +26,7 @@ internal sealed class ReplicaWorker(string name, ReplicaSite site, IReplicaStore
 
     public void Offer(ReplicaOrder offered)
     {
+        Replica.NoteContact();
         lock (_gate)
         {
             ReplicaOrder? known = Order;
