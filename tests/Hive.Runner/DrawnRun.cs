@@ -1,10 +1,10 @@
 namespace Hive.Runner;
 
 /// <summary>
-/// The last part of CI: the upgrade from the last release, the simulator's coverage, and the long tests
-/// and mutants that the commit's hash has drawn.
+/// What CI adds to a full run: the upgrade from the last release, the simulator's coverage, and the long
+/// tests and mutants that the commit's hash has drawn.
 /// </summary>
-internal sealed class DrawnRun(Request request, Commands commands, Results results)
+internal sealed class DrawnRun(Request request, Commands commands, Results results, string[] classes, string[] mutants)
 {
     /// <summary>The simulator checks its coverage from this many seeds on.</summary>
     private const string SeedsForCoverage = "100";
@@ -14,32 +14,28 @@ internal sealed class DrawnRun(Request request, Commands commands, Results resul
 
     private static readonly string Simulator = Path.Combine(Builds.Managed, "bin", "Hive.Simulation", "release", "Hive.Simulation");
 
-    /// <param name="program">The program under test.</param>
-    public async Task ExecuteAsync(int hosts, string? program)
+    /// <summary>Chooses the checks, and prints the commands that repeat them.</summary>
+    public static async Task<DrawnRun> DrawAsync(Request request, Commands commands, Results results)
     {
-        string commit = await FindCommitAsync();
+        string commit = await FindCommitAsync(request, commands);
         List<Lot> longTests = Lots.LongTests(".").FindAll(lot => lot.Name != Lots.Upgrade);
         string[] classes = [Lots.Upgrade, .. Draw.Choose(commit, longTests, Lots.SecondsForLongTests).Select(lot => lot.Name)];
         string[] mutants = [.. Draw.Choose(commit, Lots.Mutants("."), Lots.SecondsForMutants).Select(lot => lot.Name)];
         Commands.Say($"the commit has drawn these checks. To repeat all of them: ./test suite drawn {commit}");
         foreach (string name in classes) Console.WriteLine($"   ./test full --filter FullyQualifiedName~{name}");
         Console.WriteLine($"   ./test mutants {string.Join(' ', mutants)}");
+        return new DrawnRun(request, commands, results, classes, mutants);
+    }
 
-        // The simulator follows the clusters, because a starved cluster misses its deadlines.
-        await RunLongTestsAsync(classes, hosts, program);
+    /// <summary>Call this while no cluster runs, because a starved cluster misses its deadlines.</summary>
+    public async Task SimulateAsync()
+    {
         await SimulateAsync("the coverage of pods", ["--scenario", "pods", "--seeds", SeedsForCoverage, "--keep-going"]);
         await SimulateAsync("the drawn mutants", ["mutants", .. mutants, "--minutes", MostMinutesForMutants]);
     }
 
-    /// <summary>Returns the full hash, so that each name of a commit gives the same draw. A hash that this clone lacks stays.</summary>
-    private async Task<string> FindCommitAsync()
-    {
-        string name = request.Commit ?? "HEAD";
-        Ended git = await commands.RunAsync(Path.Combine(request.Logs, "head.log"), ["git", "rev-parse", "--verify", $"{name}^{{commit}}"]);
-        return git.ExitCode == 0 ? git.LastLines(1) : name;
-    }
-
-    private async Task RunLongTestsAsync(string[] classes, int hosts, string? program)
+    /// <param name="program">The program under test.</param>
+    public async Task RunLongTestsAsync(Hosts hosts, string? program)
     {
         Request chosen = Request.OfLongTests(classes);
         if (chosen.Logs != request.Logs && Directory.Exists(chosen.Logs)) Directory.Delete(chosen.Logs, recursive: true);
@@ -47,15 +43,21 @@ internal sealed class DrawnRun(Request request, Commands commands, Results resul
         static bool IsIn(string name, string outer) => name.StartsWith(outer + ".", StringComparison.Ordinal);
         List<TestProject> projects = TestProject.FindAll().FindAll(project => classes.Any(name => IsIn(name, project.Name)));
 
-        int before = results.Parts.Count;
-        await (await Hosts.CreateAsync(chosen, commands, results)).RunAsync(projects, hosts, program);
+        TestResult[] tests = await hosts.For(chosen).RunAsync(projects, program);
 
         // `dotnet test` succeeds if its filter misses a class.
-        TestResult[] tests = [.. results.Parts.Skip(before).SelectMany(part => part.Tests)];
         foreach (string missed in classes.Where(name => !tests.Any(test => IsIn(test.Method ?? "", name))))
         {
             results.Add(new Part(missed, default, null, [new(missed, Outcome.Failed, $"it was drawn, and did not run; see {chosen.Logs}")]));
         }
+    }
+
+    /// <summary>Returns the full hash, so that each name of a commit gives the same draw. A hash that this clone lacks stays.</summary>
+    private static async Task<string> FindCommitAsync(Request request, Commands commands)
+    {
+        string name = request.Commit ?? "HEAD";
+        Ended git = await commands.RunAsync(Path.Combine(request.Logs, "head.log"), ["git", "rev-parse", "--verify", $"{name}^{{commit}}"]);
+        return git.ExitCode == 0 ? git.LastLines(1) : name;
     }
 
     /// <summary>A run of the simulator counts as one test.</summary>

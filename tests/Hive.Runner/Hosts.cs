@@ -4,7 +4,9 @@ using System.Xml.Linq;
 namespace Hive.Runner;
 
 /// <summary>Runs test projects in hosts side by side, each in namespaces of its own.</summary>
-internal sealed class Hosts(Request request, Commands commands, Results results, Isolation isolation)
+/// <param name="atOnce">The most hosts that run at one time.</param>
+/// <param name="slots">Each running host holds one. The hosts get them in the order in which they have asked.</param>
+internal sealed class Hosts(Request request, Commands commands, Results results, Isolation isolation, int atOnce, SemaphoreSlim slots)
 {
     /// <summary>The folder, among the logs, in which failed classes leave the logs of their clusters.</summary>
     public const string Classes = "classes";
@@ -17,8 +19,17 @@ internal sealed class Hosts(Request request, Commands commands, Results results,
     /// <summary>No test calls a public server, and each process of .NET would take 0.2 s to read the machine's authorities.</summary>
     private static readonly string[] NoPublicAuthorities = ["SSL_CERT_FILE=/dev/null", "SSL_CERT_DIR=/nonexistent"];
 
-    public static async Task<Hosts> CreateAsync(Request request, Commands commands, Results results) =>
-        new(request, commands, results, await FindIsolationAsync(request, commands));
+    public static async Task<Hosts> CreateAsync(Request request, Commands commands, Results results, int atOnce)
+    {
+        Isolation isolation = await FindIsolationAsync(request, commands);
+
+        // Without namespaces, the tests of a full run would meet on fixed ports and bridges.
+        if (isolation == Isolation.None && request.IsNative) atOnce = 1;
+        return new Hosts(request, commands, results, isolation, atOnce, new SemaphoreSlim(atOnce));
+    }
+
+    /// <summary>Returns hosts for other tests, which share their slots with these.</summary>
+    public Hosts For(Request other) => new(other, commands, results, isolation, atOnce, slots);
 
     private static async Task<Isolation> FindIsolationAsync(Request request, Commands commands)
     {
@@ -36,21 +47,36 @@ internal sealed class Hosts(Request request, Commands commands, Results results,
     /// <summary>The results that an earlier run left in this folder.</summary>
     public static string ResultsFile(string logs, TestProject project, int host) => Path.Combine(logs, $"{project.Name}.{host}.trx");
 
-    /// <summary>Runs the projects in their order, in at most this many hosts at once.</summary>
+    /// <summary>Runs the projects in their order, and returns the results of their tests.</summary>
     /// <param name="program">The program under test. Null for the managed one.</param>
-    public async Task RunAsync(IEnumerable<TestProject> projects, int atOnce, string? program = null)
+    public async Task<TestResult[]> RunAsync(IEnumerable<TestProject> projects, string? program = null)
     {
-        // Without namespaces, the tests of a full run would meet on fixed ports and bridges.
         bool canShare = isolation != Isolation.None && request.Mode is not (Mode.Quick or Mode.Chosen);
-        IEnumerable<(TestProject Project, int Number)> hosts = projects.SelectMany(
-            project => Enumerable.Range(1, project.StartsHive && canShare ? atOnce : 1).Select(host => (project, host)));
-        var limit = new ParallelOptions { MaxDegreeOfParallelism = isolation == Isolation.None && request.IsNative ? 1 : atOnce };
-        await Parallel.ForEachAsync(hosts, limit, async (host, _) => await RunAsync(host.Project, host.Number, program));
+        IEnumerable<Task<List<TestResult>>> hosts =
+            from project in projects
+            from number in Enumerable.Range(1, project.StartsHive && canShare ? atOnce : 1)
+            select RunInSlotAsync(project, number, program);
+        List<TestResult>[] tests = await Task.WhenAll(hosts);
+
         results.RequireRemaindersOf(projects);
         if (request.Words.Count == 0) results.RequireTestsOf(projects.Select(project => project.Name));
+        return [.. tests.SelectMany(ofHost => ofHost)];
     }
 
-    private async Task RunAsync(TestProject project, int number, string? program)
+    private async Task<List<TestResult>> RunInSlotAsync(TestProject project, int number, string? program)
+    {
+        await slots.WaitAsync();
+        try
+        {
+            return await RunAsync(project, number, program);
+        }
+        finally
+        {
+            slots.Release();
+        }
+    }
+
+    private async Task<List<TestResult>> RunAsync(TestProject project, int number, string? program)
     {
         string logs = Path.GetFullPath(request.Logs), name = $"{project.Name}.{number}", trx = ResultsFile(logs, project, number);
         List<string> variables = [$"{TestRun.LogsVariable}={Path.Combine(logs, Classes)}", .. NoPublicAuthorities];
@@ -61,7 +87,7 @@ internal sealed class Hosts(Request request, Commands commands, Results results,
         if (project.StartsHive)
         {
             string claims = Directory.CreateDirectory(Path.Combine(logs, "claims", project.Name)).FullName;
-            if (Path.Exists(Path.Combine(claims, TestRun.AllClaimed + TestRun.Claim))) return;
+            if (Path.Exists(Path.Combine(claims, TestRun.AllClaimed + TestRun.Claim))) return [];
             variables.Add($"{TestRun.ClaimsVariable}={claims}");
         }
 
@@ -78,6 +104,7 @@ internal sealed class Hosts(Request request, Commands commands, Results results,
 
         List<TestResult> tests = TestResult.OfHost(name, TryLoad(trx), ended.ExitCode, () => ended.LastLines(30));
         if (tests.Count > 0) results.Add(new Part(project.Name, ended.Took, ended.Processor, tests));
+        return tests;
     }
 
     /// <summary>Null if the host wrote no results, or only a part of them.</summary>

@@ -15,7 +15,7 @@ internal enum Mode
 
     Lint,
 
-    /// <summary>Only the <see cref="DrawnRun"/>, which <see cref="Rest"/> ends with.</summary>
+    /// <summary>Only the <see cref="DrawnRun"/>, which is a part of <see cref="Rest"/>.</summary>
     Drawn,
 
     /// <summary>The tests of the last release, on the program of this build.</summary>

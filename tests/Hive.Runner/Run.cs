@@ -40,7 +40,7 @@ internal sealed class Run(Request request, Commands commands, Results results)
             List<TestProject> projects = request.Choose(TestProject.FindAll());
             results.RequireInSolution(projects.Select(project => project.Name), await File.ReadAllTextAsync("Hive.sln"));
             if (request.IsNative) await RunFullAsync(projects, installed);
-            else await (await Hosts.CreateAsync(request, commands, results)).RunAsync(projects, Processors + 1);
+            else await (await Hosts.CreateAsync(request, commands, results, Processors + 1)).RunAsync(projects);
         }
         await installed;
     }
@@ -53,7 +53,8 @@ internal sealed class Run(Request request, Commands commands, Results results)
     {
         if (request.Mode == Mode.Rest) projects = projects.ConvertAll(TakeOverQuickResults);
         projects.RemoveAll(project => project.Remainder is { Methods: [] });
-        Task checks = CheckAndBuildReleaseAsync(installed);
+        DrawnRun? drawn = request.Draws ? await DrawnRun.DrawAsync(request, commands, results) : null;
+        Task checks = RunBesideCompilerAsync(installed, drawn);
         if (!Commands.IsOnPath("gcc")) await installed;
         bool isNative = Commands.IsOnPath("gcc");
         if (!isNative) _builds.SkipNative("needs gcc; the managed program is tested instead");
@@ -62,17 +63,21 @@ internal sealed class Run(Request request, Commands commands, Results results)
         if (!await built) return;
 
         // The installation may bring the program ip, without which the hosts have no namespaces.
-        Hosts hosts = await Hosts.CreateAsync(request, commands, results);
+        Hosts hosts = await Hosts.CreateAsync(request, commands, results, 2 * Processors);
         string? program = isNative ? Builds.NativeProgram : null;
-        if (request.Mode != Mode.Drawn) await hosts.RunAsync(projects, 2 * Processors, program);
-        if (request.Draws) await new DrawnRun(request, commands, results).ExecuteAsync(2 * Processors, program);
+
+        // The long tests get the first slots, so that all hosts end at about the same time.
+        Task longTests = drawn?.RunLongTestsAsync(hosts, program) ?? Task.CompletedTask;
+        if (request.Mode != Mode.Drawn) await hosts.RunAsync(projects, program);
+        await longTests;
     }
 
-    /// <summary>The native compiler takes longer than the checks, so the release gets a CPU that would be idle.</summary>
-    private async Task CheckAndBuildReleaseAsync(Task installed)
+    /// <summary>The work that needs no native executable. It gets a CPU that would be idle.</summary>
+    private async Task RunBesideCompilerAsync(Task installed, DrawnRun? drawn)
     {
         if (!request.IsFiltered && request.Mode != Mode.Drawn) await CheckSourcesAsync(installed);
         if (request.IsLong || request.Draws) await _builds.BuildLastReleaseAsync();
+        if (drawn is not null) await drawn.SimulateAsync();
     }
 
     /// <summary>Runs those projects of the last release that start Hive's program. They get the program of this build.</summary>
@@ -84,8 +89,8 @@ internal sealed class Run(Request request, Commands commands, Results results)
         if (!isProgramGiven && !await _builds.BuildNativeAsync()) return;
 
         List<TestProject> projects = request.Choose(TestProject.FindAll(sources).FindAll(project => project.StartsHive));
-        Hosts hosts = await Hosts.CreateAsync(request, commands, results);
-        await hosts.RunAsync(projects, request.Hosts ?? 2 * Processors, isProgramGiven ? TestRun.Hive : Builds.NativeProgram);
+        Hosts hosts = await Hosts.CreateAsync(request, commands, results, request.Hosts ?? 2 * Processors);
+        await hosts.RunAsync(projects, isProgramGiven ? TestRun.Hive : Builds.NativeProgram);
     }
 
     private async Task CheckSourcesAsync(Task installed)
