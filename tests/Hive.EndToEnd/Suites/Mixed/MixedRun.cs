@@ -3,6 +3,7 @@ using Hive.EndToEnd.Failovers;
 using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Shop;
 using Hive.EndToEnd.Shop.Steps;
+using Hive.TestKit;
 using Hive.TestKit.Racks;
 using Xunit;
 using StandbyRecord = Hive.Objects.StandbyRecord;
@@ -35,6 +36,7 @@ internal sealed class MixedRun(BedContext context, Action<string> noteDisturbanc
         TimeSpan start = Period.Now;
         await (round.Moves is [var only] ? StepOf(only).MixAsync(TurnOf(only, isAlone: true)) : OverlapAsync(round));
 
+        await Shop.UntilAsync(FindStoppedDatabaseAsync);
         StandbyRecord after = await Shop.SettleAsync();
         await Shop.UntilAsync(async () => await Visitor.FindWrongAnswerAsync(Owner.ExpectedAnswer) ?? await FindRedDiagnosisAsync());
         CheckVisits(round, Visitor.Since(start));
@@ -95,6 +97,17 @@ internal sealed class MixedRun(BedContext context, Action<string> noteDisturbanc
             noteDisturbance($"disturbed in {round}: {move}: {failure.Message.Split('\n')[0]}");
             return move;
         }
+    }
+
+    /// <summary>After a reboot, the API shows the pods of the former boot as ready until its session has expired.</summary>
+    private async Task<string?> FindStoppedDatabaseAsync()
+    {
+        foreach (string deployment in (string[])["deployment/db", "deployment/worker"])
+        {
+            ToolResult exec = await Rack.KubectlAsync(null, ["-n", Owner.Namespace, "exec", deployment, "--", "true"]);
+            if (exec.ExitCode != 0) return $"{deployment} runs no command: {exec}";
+        }
+        return null;
     }
 
     private async Task<string?> FindRedDiagnosisAsync()
