@@ -39,6 +39,19 @@ public sealed class StrayTests
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Former_standby_keeps_its_image_until_the_leader_has_seen_the_new_copy(bool isInDoubt)
+    {
+        StandbyRecord record = Fresh with { Standby = "c", Retired = ["b"], HasCopy = true };
+        var state = new ReplicaFacts { HasImage = true, Snapshots = [At(4)], IsCopyInDoubt = isInDoubt };
+
+        ReplicaStep? step = new ReplicaPlanner("b", record).NextCleanup(state);
+
+        Assert.Equal(isInDoubt ? null : new ReplicaStep.RemoveImage(), step);
+    }
+
+    [Theory]
     [InlineData(9, true)]
     [InlineData(12, false)]
     public void Own_snapshot_stays_if_it_was_handed_over_and_the_data_went_back_behind_it(int number, bool isStray)

@@ -12,6 +12,9 @@ internal sealed class ReplicaSurvey(IStandbyDrones drones, TimeProvider time)
 
     private Dictionary<string, KnownReports> _known = [];
 
+    /// <summary>The folders of the volumes whose former standbys must keep their images.</summary>
+    private HashSet<string> _inDoubt = [];
+
     /// <summary>The start of the last survey.</summary>
     private TimeSpan _now;
 
@@ -36,6 +39,7 @@ internal sealed class ReplicaSurvey(IStandbyDrones drones, TimeProvider time)
         DroneAddress[] reachable = [.. cluster.Nodes.Keys.Select(cluster.DroneOf).OfType<DroneAddress>()];
         _known = reachable.ToDictionary(drone => drone.Node, drone => _known.GetValueOrDefault(drone.Node) ?? new KnownReports());
         HashSet<string> idle = [.. cluster.Orders.Where(IsIdle).Select(order => order.Folder)];
+        _inDoubt = [.. cluster.Orders.Where(IsCopyInDoubt).Select(order => order.Folder)];
         foreach (DroneAddress[] some in reachable.Chunk(AtOnce))
         {
             await Task.WhenAll(some.Select(drone => AskAsync(drone, cluster, idle, cancellation)));
@@ -50,10 +54,22 @@ internal sealed class ReplicaSurvey(IStandbyDrones drones, TimeProvider time)
         return record.Nodes.Where(_known.ContainsKey).All(node => _known[node].IsIdle(order));
     }
 
+    private bool IsCopyInDoubt(ReplicaOrder order)
+    {
+        if (order.Record.Retired.Count == 0) return false;
+        if (order.Record.Standby is not { } standby || ReportOf(standby, order.Folder) is not { } report) return true;
+        Dictionary<string, ReplicaReport> reports = new() { [standby] = report };
+        return !new VolumeStanding(order.Folder, order.Record, reports, new LagWatch()).IsCopySeen;
+    }
+
+    private ReplicaOrder OrderFor(string node, ReplicaOrder order) =>
+        order with { IsCopyInDoubt = _inDoubt.Contains(order.Folder) && order.Record.Retired.Contains(node) };
+
     private async Task AskAsync(DroneAddress drone, StandbyCluster cluster, HashSet<string> idle, CancellationToken cancellation)
     {
         KnownReports known = _known[drone.Node];
-        ReplicaOrder[] orders = [.. cluster.Orders.Where(order => !idle.Contains(order.Folder) && order.Record.Nodes.Contains(drone.Node))];
+        bool IsDue(ReplicaOrder order) => !idle.Contains(order.Folder) && order.Record.Nodes.Contains(drone.Node);
+        ReplicaOrder[] orders = [.. cluster.Orders.Where(IsDue).Select(order => OrderFor(drone.Node, order))];
         if (orders.Length == 0 && !known.IsDue(_now)) return;
 
         // The first answer shows the copies that the records have forgotten, if the cluster went back.

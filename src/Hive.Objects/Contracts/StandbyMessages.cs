@@ -11,6 +11,12 @@ public sealed record ReplicaOrder(string Folder, StandbyRecord Record, long Byte
     /// <summary>True if the leader puts each mount into the record. A leader of an earlier release does not.</summary>
     public bool AdmitsMounts { get; init; }
 
+    /// <summary>
+    /// For a former standby: true unless the leader has just seen a current copy on the new one. The
+    /// record may be older than a restore of that node.
+    /// </summary>
+    public bool IsCopyInDoubt { get; init; }
+
     /// <summary>True if the drone has read the order from its disk, and has not heard it from the leader since.</summary>
     [JsonIgnore]
     public bool IsRemembered { get; init; }

@@ -32,6 +32,9 @@ public sealed record ReplicaFacts
     /// <summary>True until the leader has compared the writable copy with the volume's history.</summary>
     public bool AwaitsLeader { get; init; }
 
+    /// <inheritdoc cref="ReplicaOrder.IsCopyInDoubt"/>
+    public bool IsCopyInDoubt { get; init; }
+
     /// <summary>The last snapshot that the standby has confirmed to this process.</summary>
     public SnapshotId? Delivered { get; init; }
 

@@ -114,7 +114,8 @@ public sealed class ReplicaPlanner(string node, StandbyRecord record)
     private bool IsImageSurplus(ReplicaFacts state)
     {
         if (IsPrimary) return record.IsEnded && (state.HasFolder || state.Copies.Count == 0);
-        return record.IsEnded || (record.Standby != node && record is { HasCopy: true, LateSince: null, Setback: null });
+        bool isReplaced = record.Standby != node && record is { HasCopy: true, LateSince: null, Setback: null };
+        return record.IsEnded || (isReplaced && !state.IsCopyInDoubt);
     }
 
     /// <summary>Returns null once pods may have written, because a second copy of the base would lose their writes in silence.</summary>

@@ -114,7 +114,13 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
         ReplicaFacts state = await store.ReadAsync(site.IsHeld(store.Folder), cancellation);
         _hasLackedFolder |= !state.HasFolder;
         _report = Planner.Report(state) with { Problem = _problem, HadFolderAtStart = !_hasLackedFolder };
-        return state with { Delivered = _sender?.Delivered, Ahead = _sender?.Ahead, AwaitsLeader = AwaitsLeader };
+        return state with
+        {
+            Delivered = _sender?.Delivered,
+            Ahead = _sender?.Ahead,
+            AwaitsLeader = AwaitsLeader,
+            IsCopyInDoubt = Order.IsCopyInDoubt || Order.IsRemembered,
+        };
     }
 
     public void NoteSnapshot() => Interlocked.Increment(ref _unheardSnapshots);
