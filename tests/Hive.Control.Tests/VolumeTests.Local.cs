@@ -35,6 +35,29 @@ public sealed partial class VolumeTests
         Assert.True(Assert.Single(Deleted).IsExpired);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Ephemeral_volume_expires_with_its_pod_unless_a_user_has_taken_its_claim(bool isTaken)
+    {
+        Pod pod = Samples.Pod("p");
+        var source = new EphemeralVolumeSource { VolumeClaimTemplate = new() { Spec = Claim("x").Spec } };
+        _cluster.Put(pod with { Spec = pod.Spec with { Volumes = [new Volume { Name = "scratch", Ephemeral = source }] } });
+        _cluster.Run(2);
+        if (isTaken)
+        {
+            _cluster.Change<PersistentVolumeClaim>("default", "p-scratch",
+                claim => claim with { Metadata = claim.Metadata with { OwnerReferences = [] } });
+        }
+
+        _cluster.Remove<Pod>("default", "p");
+        _cluster.Run(3);
+        if (isTaken) _cluster.Remove<PersistentVolumeClaim>("default", "p-scratch");
+        _cluster.Run(3);
+
+        Assert.Equal(!isTaken, Assert.Single(Deleted).IsExpired);
+    }
+
     [Fact]
     public void Time_of_a_deleted_volume_is_counted_across_restarts_of_the_queens()
     {

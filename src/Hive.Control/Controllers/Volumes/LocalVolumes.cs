@@ -50,7 +50,7 @@ internal static class LocalVolumes
         StringMap notes = StringMap.Of((VolumeAnnotations.ProvisionedBy, LocalStorage.Provisioner), (LocalStorage.UsedAnnotation, "false"));
         var volume = new PersistentVolume
         {
-            Metadata = new() { Name = name, Annotations = notes },
+            Metadata = new() { Name = name, Annotations = ScratchVolumes.Mark(notes, claim.Value) },
             Spec = new PersistentVolumeSpec
             {
                 Capacity = spec.Resources.Requests,

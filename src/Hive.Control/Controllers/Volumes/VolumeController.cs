@@ -31,6 +31,11 @@ public sealed class VolumeController : IController
         var spec = volume.Value.Spec;
         var claim = spec.ClaimRef is { Uid.Length: > 0 } held && view.Find<PersistentVolumeClaim>(held.Namespace, held.Name) is { } found
             && found.Uid == held.Uid ? found.Value : null;
+        if (claim is not null && ScratchVolumes.TryUnmark(volume.Value, claim) is { } lasting)
+        {
+            plan.Replace(volume, lasting);
+            return plan.Build();
+        }
         if (claim is not null && (claim.Spec.VolumeName.Length == 0 || claim.Spec.VolumeName == key.Name)) return Protected(plan, volume);
         var next = spec.ClaimRef is not { Uid.Length: > 0 } ? In(plan, volume.Value, PersistentVolumePhase.Available)
             : claim is null || IsMadeToBeDeleted(volume.Value) ? Released(plan, volume)
@@ -59,6 +64,7 @@ public sealed class VolumeController : IController
         {
             return true;
         }
+        if (ScratchVolumes.IsMarked(volume.Value)) record = new DeletedVolume(record).Expired();
         if (plan.Try(() => plan.Create(record)) is not { } refusal) return true;
         plan.Report(refusal, volume, "VolumeFailedDelete", refusal.Message);
         return false;
