@@ -33,6 +33,17 @@ public sealed class ApiFeaturesTests
         Assert.EndsWith("use spec.loadBalancerIP", Assert.Single(KindOf<Service>.Definition.WarningsOf(service)), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(DnsAliases.Most, 0)]
+    [InlineData(DnsAliases.Most + 1, 1)]
+    public void Aliases_beyond_the_limit_get_a_warning(int aliases, int warnings)
+    {
+        string names = string.Join(',', Enumerable.Range(0, aliases).Select(number => $"name{number}"));
+        var service = new Service { Metadata = new() { Annotations = StringMap.Of((DnsAliases.Annotation, names)) } };
+
+        Assert.Equal(warnings, KindOf<Service>.Definition.WarningsOf(service).Count());
+    }
+
     [Fact]
     public void Autoscaler_without_the_group_of_its_target_is_accepted_with_a_warning()
     {

@@ -13,4 +13,19 @@ public static class DnsAliases
         .Take(Most)
         .Where(alias => alias.Length <= Names.SubdomainLength)
         .Select(alias => alias.ToLowerInvariant());
+
+    /// <summary>Names the aliases that no node will answer for.</summary>
+    internal static IEnumerable<string> Warnings(Service service)
+    {
+        string text = service.Metadata.Annotations.Get(Annotation) ?? "";
+        string[] aliases = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        if (aliases.Length > Most)
+        {
+            yield return $"metadata.annotations[{Annotation}]: only the first {Most} of {aliases.Length} names are used";
+        }
+        if (aliases.Any(alias => alias.Length > Names.SubdomainLength))
+        {
+            yield return $"metadata.annotations[{Annotation}]: a name of more than {Names.SubdomainLength} characters is not used";
+        }
+    }
 }
