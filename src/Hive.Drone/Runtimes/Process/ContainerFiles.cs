@@ -41,6 +41,19 @@ internal sealed class ContainerFiles(ProcessPaths paths)
         File.Delete(paths.Attach(id));
     }
 
+    /// <summary>
+    /// Deletes the folders that a killed drone has left during a removal. Call this before any container
+    /// is started, because a new container's folder has no record for a moment.
+    /// </summary>
+    public void DeleteRemains()
+    {
+        foreach (string pod in FoldersIn(paths.Pods))
+        {
+            foreach (string container in FoldersIn(pod).Where(IsRemainder)) FileTree.Delete(container);
+            if (!Directory.EnumerateFileSystemEntries(pod).Any()) Directory.Delete(pod);
+        }
+    }
+
     /// <summary>The pod's containers, in the order of their folders' names.</summary>
     public IEnumerable<ObservedContainer> Observe(PodUid pod)
     {
@@ -124,6 +137,9 @@ internal sealed class ContainerFiles(ProcessPaths paths)
     }
 
     private string State(ContainerId id) => Path.Combine(paths.Container(id), "state");
+
+    private static bool IsRemainder(string directory) =>
+        !ProcessPaths.IsShares(directory) && !File.Exists(Record(directory)) && Mounts.Below(directory).Count == 0;
 
     private static string Record(string directory) => Path.Combine(directory, "container.json");
 

@@ -46,6 +46,9 @@ internal sealed class ProcessPaths(string root)
     public string Shares(PodUid uid, int attempt) =>
         Path.Combine(Pod(uid), string.Create(CultureInfo.InvariantCulture, $"shares.{attempt}"));
 
+    /// <summary>The name of a container has no dot.</summary>
+    public static bool IsShares(string folder) => Path.GetFileName(folder).StartsWith("shares.", StringComparison.Ordinal);
+
     public string Container(ContainerId id) =>
         Path.Combine(Pod(id.Pod), string.Create(CultureInfo.InvariantCulture, $"{Safe(id.Container)}-{id.Attempt}"));
 

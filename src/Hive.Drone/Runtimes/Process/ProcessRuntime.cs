@@ -46,6 +46,7 @@ public sealed class ProcessRuntime : IContainerRuntime
         _registryImages = new RegistryImages(_paths, options, _containers.ImageIds);
         _sandboxes = new ProcessSandboxes(_paths, bootId, node + "\0" + _paths.Root);
         _sandboxes.StopUnmounted();
+        DeleteRemains(options);
         _plain = new PlainContainers(machine, _containers, _sandboxes);
         _isolated = new OciContainers(machine, _containers, _sandboxes, _plainImages, options);
         _plainFeatures = new ProcessFeatures(RuntimeAbilities.BuiltInPlain, machine, _isolated);
@@ -359,6 +360,18 @@ public sealed class ProcessRuntime : IContainerRuntime
     {
         _watcher.Dispose();
         return ValueTask.CompletedTask;
+    }
+
+    private void DeleteRemains(ProcessOptions options)
+    {
+        try
+        {
+            _containers.DeleteRemains();
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            options.Notice($"the files of a removed container stay until the next start: {failure.Message}");
+        }
     }
 
     private OrderOutcome? RefuseWithoutCommand(ContainerId id, ContainerSpec spec, ProcessImage image) =>
