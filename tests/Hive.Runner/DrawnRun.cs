@@ -12,12 +12,14 @@ internal sealed class DrawnRun(Request request, Commands commands, Results resul
     /// <summary>Three times their budget, so that outdated rows can search for new seeds.</summary>
     private const string MostMinutesForMutants = "6";
 
+    private const int LengthOfHash = 40;
+
     private static readonly string Simulator = Path.Combine(Builds.Managed, "bin", "Hive.Simulation", "release", "Hive.Simulation");
 
     /// <summary>Chooses the checks, and prints the commands that repeat them.</summary>
     public static async Task<DrawnRun> DrawAsync(Request request, Commands commands, Results results)
     {
-        string commit = await FindCommitAsync(request, commands);
+        string commit = await FindCommitAsync(request, commands, results);
         List<Lot> longTests = Lots.LongTests(".").FindAll(lot => lot.Name != Lots.Upgrade);
         string[] classes = [Lots.Upgrade, .. Draw.Choose(commit, longTests, Lots.SecondsForLongTests).Select(lot => lot.Name)];
         string[] mutants = [.. Draw.Choose(commit, Lots.Mutants("."), Lots.SecondsForMutants).Select(lot => lot.Name)];
@@ -52,12 +54,20 @@ internal sealed class DrawnRun(Request request, Commands commands, Results resul
         }
     }
 
-    /// <summary>Returns the full hash, so that each name of a commit gives the same draw. A hash that this clone lacks stays.</summary>
-    private static async Task<string> FindCommitAsync(Request request, Commands commands)
+    /// <summary>Returns the full hash, so that each name of a commit gives the same draw. A full hash needs no commit.</summary>
+    private static async Task<string> FindCommitAsync(Request request, Commands commands, Results results)
     {
         string name = request.Commit ?? "HEAD";
         Ended git = await commands.RunAsync(Path.Combine(request.Logs, "head.log"), ["git", "rev-parse", "--verify", $"{name}^{{commit}}"]);
-        return git.ExitCode == 0 ? git.LastLines(1) : name;
+        if (git.ExitCode == 0) return git.LastLines(1);
+
+        bool isFullHash = name.Length == LengthOfHash && name.All(char.IsAsciiHexDigitLower);
+        if (request.Commit is not null && !isFullHash)
+        {
+            string problem = $"this clone has no commit {name}; give the full hash from the log of CI";
+            results.Add(new Part("the draw", default, null, [new("the draw", Outcome.Failed, problem)]));
+        }
+        return name;
     }
 
     /// <summary>A run of the simulator counts as one test.</summary>
