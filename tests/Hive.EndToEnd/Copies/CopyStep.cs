@@ -18,11 +18,7 @@ internal sealed record CopyStep(string Name, Func<CopiesRun, Task> RunAsync) : M
         await RemoveAsync(turn);
     }
 
-    public override async Task HealAsync(Turn turn)
-    {
-        await RemoveAsync(turn);
-        await MixAsync(turn);
-    }
+    protected override Task HealAsync(Turn turn) => RemoveAsync(turn);
 
     private static async Task RemoveAsync(Turn turn) => (await turn.Rack.KubectlAsync(null, "delete", "pods,pvc", "--all")).Must();
 }

@@ -60,5 +60,5 @@ internal sealed record FailoverStep(string Name, int OutageSeconds, int LossSeco
     public override Task MixAsync(Turn turn) => RunAsync(turn.Shop);
 
     /// <summary>The leader finishes a move by itself. Only a change of the class can stop halfway, between its two commands.</summary>
-    public override Task HealAsync(Turn turn) => turn.Shop.SetClassAsync("standby");
+    protected override Task HealAsync(Turn turn) => turn.Shop.SetClassAsync("standby");
 }

@@ -28,11 +28,7 @@ internal sealed record NeighbourStep(string Name, Func<NeighbourRun, int[], Task
         await RemoveAsync(turn);
     }
 
-    public override async Task HealAsync(Turn turn)
-    {
-        await RemoveAsync(turn);
-        await MixAsync(turn);
-    }
+    protected override Task HealAsync(Turn turn) => RemoveAsync(turn);
 
     private static async Task RemoveAsync(Turn turn)
     {

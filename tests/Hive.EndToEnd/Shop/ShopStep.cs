@@ -59,5 +59,5 @@ internal sealed record ShopStep(string Name, int OutageSeconds, Func<Owner, Mach
         if (NeedsLocalVolumes) await turn.Shop.SetClassAsync("standby");
     }
 
-    public override Task HealAsync(Turn turn) => Upkeep.TidyUpAsync(turn.Owner);
+    protected override Task HealAsync(Turn turn) => Upkeep.TidyUpAsync(turn.Owner);
 }

@@ -62,6 +62,22 @@ public sealed class ShrinkingTests
     }
 
     [Fact]
+    public async Task Two_failures_of_one_helper_are_told_apart_by_their_callers()
+    {
+        SuiteRun run = await RunAsync("--steps rest,crack,saw --shrink-minutes 5");
+
+        Assert.Equal("./test suite plank --steps crack@2,saw@3", Assert.Single(run.Failures).Command);
+    }
+
+    [Fact]
+    public async Task Step_that_fails_without_a_fault_fails_again_after_its_healing()
+    {
+        var turn = new Turn(Shop: null!, Seed: 1, IsAlone: false, _ => { }, CancellationToken.None);
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => new RottenStep().RepeatAloneAsync(turn, () => Task.CompletedTask));
+    }
+
+    [Fact]
     public async Task Named_steps_after_the_end_of_the_time_count_as_skipped()
     {
         SuiteRun run = await RunAsync("--steps rest,rest+load,load --minutes 0.000000001");
@@ -109,13 +125,22 @@ public sealed class ShrinkingTests
 
     private sealed record PlankStep(string Name) : Step(Name);
 
+    private sealed record RottenStep() : MixableStep("rotten")
+    {
+        public override bool MayFailOrders => false;
+
+        public override Task MixAsync(Turn turn) => throw new InvalidOperationException("the plank is rotten");
+
+        protected override Task HealAsync(Turn turn) => Task.CompletedTask;
+    }
+
     /// <summary>A whole suite. Its plank breaks if it gets a load after a crack.</summary>
     private sealed class PlankSuite() : SeededSuite("plank", "")
     {
         public override IReadOnlyList<Step> Steps { get; } =
         [
             new PlankStep("rest"), new PlankStep("crack"), new PlankStep("load"), new PlankStep("creak"), new PlankStep("jump"),
-            new PlankStep("burn") { UsesUpCluster = true },
+            new PlankStep("saw"), new PlankStep("burn") { UsesUpCluster = true },
         ];
 
         public override string[] Programs => [];
@@ -140,10 +165,15 @@ public sealed class ShrinkingTests
             bool jumps = round.Moves.Any(move => move.Step.Name == "jump");
             Assert.False(jumps && _isCracked, "the plank splits");
             if (jumps) throw new TimeoutException("the plank does not stop swinging");
+            bool saws = round.Moves.Any(move => move.Step.Name == "saw");
+            if (saws && _isCracked) Refuse("the plank is cracked");
+            if (saws) Refuse("the saw is blunt");
             IEnumerable<Move> creaks = round.Moves.Where(move => move.Step.Name == "creak");
             return Task.FromResult<Shortfall[]>([.. creaks.Select(move => new Shortfall(move, "the plank creaks"))]);
         }
 
         public override ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+        private static void Refuse(string reason) => throw new InvalidOperationException(reason);
     }
 }

@@ -7,7 +7,7 @@ namespace Hive.EndToEnd.Suites;
 /// <summary>The program of this project: <c>suite NAME</c>, and the older words for it.</summary>
 internal static class SuiteCommand
 {
-    private const int Misuse = 2, Interrupted = 130, LineWidth = 120;
+    private const int Misuse = 2, Interrupted = 130, LineWidth = 120, LinesOfFailure = 3;
     private const string Word = "suite", Outages = "outages";
 
     private static readonly Lock Output = new();
@@ -62,6 +62,11 @@ internal static class SuiteCommand
     private static async Task<int> DispatchAsync(string[] arguments, CancellationToken cancellation)
     {
         if (arguments is ["owner-times"]) return await Shop.OwnerTimes.RunAsync(cancellation);
+        if (arguments is ["owner-times", var word, ..])
+        {
+            Print("usage: ./test suite owner-times. It takes no options.");
+            return IsHelp(word) ? 0 : Misuse;
+        }
         if (arguments is ["installed", .. var scenes]) return await Upgrading.InstalledUpgrades.RunAsync(scenes, cancellation);
         if (arguments is [Word] || (arguments is [Word, var only] && IsHelp(only))) return Print(Overview());
 
@@ -104,7 +109,11 @@ internal static class SuiteCommand
     private static void PrintResults(SeededSuite suite, SuiteRun run, string logs)
     {
         foreach (string line in suite.Summary()) Console.WriteLine(line);
-        foreach ((string text, string command) in run.Failures) Say(logs, $"FAILED: {text.Split('\n')[0]}\n   to repeat it: {command}");
+        foreach ((string text, string command) in run.Failures)
+        {
+            IEnumerable<string> lines = text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Take(LinesOfFailure);
+            Say(logs, $"FAILED: {string.Join("\n   ", lines)}\n   to repeat it: {command}");
+        }
         if (run.Skipped > 0) Say(logs, "the time was over before all named steps had begun; raise --minutes, or leave it out");
         Console.WriteLine($"{run.Passed} passed, {run.Failures.Count} failed, {run.Skipped} skipped");
     }

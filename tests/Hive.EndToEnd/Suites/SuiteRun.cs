@@ -56,7 +56,15 @@ internal sealed class SuiteRun(SuiteCall call, string logs, Action<string> say, 
 
     /// <summary>Messages have numbers and names that differ between runs, so this compares the places that have thrown.</summary>
     private static bool IsSame(Exception first, Exception? second) =>
-        first.GetType() == second?.GetType() && FirstOwnFrame(first) == FirstOwnFrame(second);
+        first.GetType() == second?.GetType() && PlaceOf(first).SequenceEqual(PlaceOf(second));
+
+    /// <summary>The frame that has thrown, and its callers. The frames that only run steps differ with the overlap.</summary>
+    private static IEnumerable<string> PlaceOf(Exception failure)
+    {
+        string[] runners = [nameof(SuiteRun), nameof(MixedRun), nameof(MixableStep)];
+        bool RunsSteps(string frame) => runners.Any(runner => frame.Contains($".{runner}.", StringComparison.Ordinal));
+        return OwnFrames(failure).Where((frame, index) => index == 0 || !RunsSteps(frame));
+    }
 
     /// <summary>A time-out on a starved machine may be no fault of Hive, so it names the load.</summary>
     private static string Explain(Exception failure) => failure switch
@@ -68,8 +76,10 @@ internal sealed class SuiteRun(SuiteCall call, string logs, Action<string> say, 
 
     private static string ReadLoad() => File.ReadAllText("/proc/loadavg").Split(' ')[0];
 
-    private static string? FirstOwnFrame(Exception failure) =>
-        failure.StackTrace?.Split('\n').FirstOrDefault(frame => frame.Contains(" Hive.EndToEnd.", StringComparison.Ordinal));
+    private static string? FirstOwnFrame(Exception failure) => OwnFrames(failure).FirstOrDefault();
+
+    private static IEnumerable<string> OwnFrames(Exception failure) =>
+        (failure.StackTrace ?? "").Split('\n').Where(frame => frame.Contains(" Hive.EndToEnd.", StringComparison.Ordinal));
 
     /// <summary>The first round always begins.</summary>
     private IEnumerable<Round> RoundsInTime()

@@ -30,5 +30,5 @@ internal sealed record OutageStep(Situation Situation) : MixableStep(Situation.N
     }
 
     /// <summary>A situation ends its own troubles, and the cluster must recover without a command.</summary>
-    public override Task HealAsync(Turn turn) => Task.CompletedTask;
+    protected override Task HealAsync(Turn turn) => Task.CompletedTask;
 }

@@ -10,7 +10,7 @@ internal enum Overlap
     /// <summary>Nothing. The step cannot be taken up again after an interruption, or a second fault could destroy data.</summary>
     Never,
 
-    /// <summary>Timed faults. They may make the step's commands or waits fail, and its healing then follows.</summary>
+    /// <summary>Timed faults. They may make the step's commands or waits fail, and it is then healed and repeated alone.</summary>
     WithTimedFaults,
 
     /// <summary>Any step that allows it. A timed fault expects nothing, and heals by itself.</summary>
@@ -40,10 +40,18 @@ internal abstract record MixableStep(string Name) : Step(Name)
     /// <summary>Causes the fault or types the commands, checks the result, and ends the fault.</summary>
     public abstract Task MixAsync(Turn turn);
 
+    /// <summary>Heals a step that has failed beside a fault, and runs it alone. A failure with another cause shows again.</summary>
+    /// <param name="settleAsync">Waits until the cluster is whole.</param>
+    public async Task RepeatAloneAsync(Turn turn, Func<Task> settleAsync)
+    {
+        await HealAsync(turn);
+        await settleAsync();
+        await MixAsync(turn with { IsAlone = true });
+    }
+
     /// <summary>
     /// Does what an owner does after other faults have made <see cref="MixAsync"/> fail at any point.
-    /// All faults have ended, and all nodes are ready. It must succeed. A step whose result the judge of
-    /// the round does not see runs once more here.
+    /// All faults have ended, and all nodes are ready. It must succeed.
     /// </summary>
-    public abstract Task HealAsync(Turn turn);
+    protected abstract Task HealAsync(Turn turn);
 }

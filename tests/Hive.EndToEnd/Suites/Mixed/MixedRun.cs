@@ -36,8 +36,7 @@ internal sealed class MixedRun(BedContext context, Action<string> noteDisturbanc
         TimeSpan start = Period.Now;
         await (round.Moves is [var only] ? StepOf(only).MixAsync(TurnOf(only, isAlone: true)) : OverlapAsync(round));
 
-        await Shop.UntilAsync(FindStoppedDatabaseAsync);
-        StandbyRecord after = await Shop.SettleAsync();
+        StandbyRecord after = await SettleAsync();
         await Shop.UntilAsync(async () => await Visitor.FindWrongAnswerAsync(Owner.ExpectedAnswer) ?? await FindRedDiagnosisAsync());
         CheckVisits(round, Visitor.Since(start));
         await CheckOrdersAsync(round, before, after);
@@ -56,13 +55,13 @@ internal sealed class MixedRun(BedContext context, Action<string> noteDisturbanc
 
     private static bool MayBeDisturbed(Move move) => StepOf(move).Overlap == Overlap.WithTimedFaults;
 
-    /// <summary>A fault can make a command, a call, a wait or an expectation fail. It excuses neither lost data nor a bug.</summary>
+    /// <summary>True if a fault may have caused the failure. The repetition of the step then decides.</summary>
     private static bool IsDisturbance(Exception failure) =>
         failure is InvalidOperationException or TimeoutException or IOException or HttpRequestException or Xunit.Sdk.XunitException;
 
     private Turn TurnOf(Move move, bool isAlone) => new(Shop, move.Seed!.Value, isAlone, Context.Say, Context.Cancellation);
 
-    /// <summary>Each step begins while the one before it is under way. A disturbed step is healed afterwards.</summary>
+    /// <summary>Each step begins while the one before it is under way. A disturbed step is repeated afterwards.</summary>
     private async Task OverlapAsync(Round round)
     {
         List<Task<Move?>> running = [];
@@ -79,7 +78,7 @@ internal sealed class MixedRun(BedContext context, Action<string> noteDisturbanc
             await Shop.UntilAsync(Rack.View.QueensProblemAsync);
             await Owner.UncordonAllAsync();
             await Shop.UntilAsync(Rack.View.NodesProblemAsync);
-            await StepOf(disturbed).HealAsync(TurnOf(disturbed, isAlone: true));
+            await StepOf(disturbed).RepeatAloneAsync(TurnOf(disturbed, isAlone: true), SettleAsync);
         }
     }
 
@@ -93,10 +92,16 @@ internal sealed class MixedRun(BedContext context, Action<string> noteDisturbanc
         }
         catch (Exception failure) when (MayBeDisturbed(move) && IsDisturbance(failure))
         {
-            Context.Say($"{move} is disturbed, and will be healed: {failure.Message}");
+            Context.Say($"{move} is disturbed, and will run again alone: {failure.Message}");
             noteDisturbance($"disturbed in {round}: {move}: {failure.Message.Split('\n')[0]}");
             return move;
         }
+    }
+
+    private async Task<StandbyRecord> SettleAsync()
+    {
+        await Shop.UntilAsync(FindStoppedDatabaseAsync);
+        return await Shop.SettleAsync();
     }
 
     /// <summary>After a reboot, the API shows the pods of the former boot as ready until its session has expired.</summary>

@@ -26,11 +26,7 @@ internal sealed record TrialStep(string Name, bool StartsBroken) : MixableStep(N
         await RemoveAsync(turn);
     }
 
-    public override async Task HealAsync(Turn turn)
-    {
-        await RemoveAsync(turn);
-        await MixAsync(turn);
-    }
+    protected override Task HealAsync(Turn turn) => RemoveAsync(turn);
 
     private static async Task RemoveAsync(Turn turn)
     {
