@@ -12,11 +12,20 @@ public static partial class BtrfsCalls
     public static void SyncFileSystem(string folder) => Call("sync", folder, syncfs);
 
     /// <summary>The transaction that has last changed a file of the subvolume. A snapshot inherits this number.</summary>
-    public static ulong LastChangeOf(string subvolume)
+    /// <remarks>It misses the writes that the kernel has replayed from its log after a crash.</remarks>
+    public static ulong LastChangeOf(string subvolume) => Inspect(subvolume).LastChange;
+
+    /// <summary>The transaction that has last written the subvolume's tree. A replay raises it, and so does each snapshot.</summary>
+    public static ulong GenerationOf(string subvolume) => Inspect(subvolume).Generation;
+
+    /// <summary>The transaction that has made the subvolume or snapshot.</summary>
+    public static ulong CreationOf(string subvolume) => Inspect(subvolume).Creation;
+
+    private static SubvolumeInfo Inspect(string subvolume)
     {
         SubvolumeInfo info = default;
         Call("inspect", subvolume, opened => ioctl(opened, GetSubvolumeInfo, out info));
-        return info.LastChange;
+        return info;
     }
 
     private static void Call(string verb, string folder, Func<int, int> call)
@@ -33,7 +42,9 @@ public static partial class BtrfsCalls
     [StructLayout(LayoutKind.Explicit, Size = 504)]
     private struct SubvolumeInfo
     {
+        [FieldOffset(280)] public ulong Generation;
         [FieldOffset(344)] public ulong LastChange;
+        [FieldOffset(352)] public ulong Creation;
     }
 
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]

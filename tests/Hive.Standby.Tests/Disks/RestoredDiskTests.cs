@@ -101,6 +101,25 @@ public sealed class RestoredDiskTests
     }
 
     [Fact]
+    public async Task Write_that_btrfs_replays_after_a_power_cut_reaches_the_standby()
+    {
+        using var pair = new ReplicaPair();
+        await pair.RunAsync("echo old >rows");
+        await pair.StartAsync();
+        string image = $"a/standby/{ReplicaPair.Name}/image";
+
+        // The write is only in the log of btrfs, and the copy of the image is what a power cut leaves.
+        await pair.RunAsync("echo new | dd of=rows conv=notrunc,fsync");
+        await ReplicaPair.ShellAsync(pair.Home, $"cp --sparse=always {image} crashed");
+        pair.Restart();
+        await ReplicaPair.ShellAsync(pair.Home, $"mv crashed {image}");
+        await pair.RoundAsync();
+
+        string newest = pair.StandbyStore.FilesOf($"{pair.Standby.Report!.Snapshots[^1]}");
+        Assert.Equal(("new", "new"), (await pair.RunAsync("cat rows"), await ReplicaPair.ShellAsync(newest, "cat rows")));
+    }
+
+    [Fact]
     public async Task Primary_that_nobody_hears_keeps_each_snapshot_and_goes_on_when_the_standby_answers()
     {
         using var pair = new ReplicaPair();

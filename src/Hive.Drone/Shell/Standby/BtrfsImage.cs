@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using Hive.Platform;
 using Hive.Platform.Programs;
@@ -11,6 +12,9 @@ internal sealed class BtrfsImage(string home)
     private const int DeletionsBetweenTidyings = 100;
 
     private readonly string _file = Path.Combine(home, "image");
+
+    /// <summary>For each subvolume, a snapshot that has all writes which the last mount has replayed.</summary>
+    private readonly ConcurrentDictionary<string, string> _checkedSnapshots = new(StringComparer.Ordinal);
     private long _grownTo;
     private int _deletions;
     private volatile bool _hasLostWrites;
@@ -45,6 +49,7 @@ internal sealed class BtrfsImage(string home)
     public async Task MountAsync(CancellationToken cancellation)
     {
         Directory.CreateDirectory(Root);
+        _checkedSnapshots.Clear();
         await BtrfsPrograms.RunAsync("mount", ["-t", "btrfs", "-o", "loop,noatime,discard=async", _file, Root], cancellation);
         _hasLostWrites = false;
 
@@ -119,7 +124,19 @@ internal sealed class BtrfsImage(string home)
         return BtrfsAsync(["subvolume", "snapshot", .. mode, PathOf(source), PathOf(name)], cancellation);
     }
 
-    /// <summary>True if no synced write has reached the subvolume since this snapshot of it.</summary>
+    /// <summary>True if a snapshot has all synced writes of its subvolume. The snapshot may be older than a crash.</summary>
+    public bool HasAllWrites(string snapshot, string subvolume)
+    {
+        if (!HaveSameFiles(snapshot, subvolume)) return false;
+
+        // The generation also rises with the snapshots of backups, so it is compared only once.
+        if (_checkedSnapshots.GetValueOrDefault(subvolume) == snapshot) return true;
+        bool mayHaveReplayedWrites = BtrfsCalls.GenerationOf(PathOf(subvolume)) > BtrfsCalls.CreationOf(PathOf(snapshot));
+        if (!mayHaveReplayedWrites) _checkedSnapshots[subvolume] = snapshot;
+        return !mayHaveReplayedWrites;
+    }
+
+    /// <summary>True if no synced write has reached the subvolume since this snapshot, which must be of the present mount.</summary>
     public bool HaveSameFiles(string snapshot, string subvolume) =>
         BtrfsCalls.LastChangeOf(PathOf(snapshot)) == BtrfsCalls.LastChangeOf(PathOf(subvolume));
 

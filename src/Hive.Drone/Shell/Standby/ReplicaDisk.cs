@@ -136,7 +136,7 @@ internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders fo
     private WritableCopy Compare(long epoch, SnapshotId[] snapshots)
     {
         if (snapshots.LastOrDefault(snapshot => snapshot.Epoch == epoch) is not { } newest) return new(epoch, null);
-        bool isSame = image.HaveSameFiles($"{newest}", CopyName(epoch));
+        bool isSame = image.HasAllWrites($"{newest}", CopyName(epoch));
         return new WritableCopy(epoch, isSame ? newest : null);
     }
 
