@@ -74,6 +74,14 @@ public sealed class PrimaryPlannerTests
         Assert.Equal(primary, Plan(Volume(Well with { LateSince = Now - seconds }, null, Copy(1)))[0].Primary);
 
     [Fact]
+    public void Lag_of_a_late_standby_includes_an_outage_of_the_queens()
+    {
+        StandbyRecord late = Well with { LateSince = Now - 30, LateSinceUnixSeconds = Now - 90 };
+
+        Assert.Equal("a", Plan(Volume(late, null, Copy(1)))[0].Primary);
+    }
+
+    [Fact]
     public void New_partner_needs_a_new_copy() =>
         Assert.False(Plan(Volume(Well, Serving(1), Copy(1)) with { WantedPartners = ["log"] })[0].HasCopy);
 

@@ -43,7 +43,7 @@ internal static class FailoverRules
         if (!group.Volumes.All(volume => volume.Record.HasCopy && volume.IsCopySeen)) return $"{standby} shows no current copy";
         if (!HasCurrentMoment(group, standby)) return $"{standby} has no current copy of all claims of its pods from one moment";
         if (!group.Takes(standby)) return $"{standby} does not take its pods";
-        bool isAllowed = group.Volumes.All(volume => IsLossAllowed(volume.Record, group.Now) && !MayHaveGoneBack(volume, standby));
+        bool isAllowed = group.Volumes.All(volume => IsLossAllowed(volume.Record, group) && !MayHaveGoneBack(volume, standby));
         return isAllowed ? null : "it may lose more than its class allows";
     }
 
@@ -120,6 +120,12 @@ internal static class FailoverRules
         return reached.Snapshot.UnixSeconds - volume.NewestOn(standby)!.UnixSeconds > record.MaxLossSeconds;
     }
 
-    private static bool IsLossAllowed(StandbyRecord record, long now) =>
-        record.MaxLossSeconds > 0 && (record.LateSince is not { } since || now - since <= record.MaxLossSeconds);
+    private static bool IsLossAllowed(StandbyRecord record, VolumeGroup group)
+    {
+        if (record.LateSince is not { } since) return record.MaxLossSeconds > 0;
+
+        // The pods may have gone on writing while the log time stood still.
+        long byClock = group.UnixSeconds - record.LateSinceUnixSeconds ?? 0;
+        return record.MaxLossSeconds > 0 && Math.Max(group.Now - since, byClock) <= record.MaxLossSeconds;
+    }
 }

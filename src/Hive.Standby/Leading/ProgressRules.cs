@@ -8,7 +8,7 @@ internal static class ProgressRules
         if (volume.Record.IsEnded) return null;
         if (volume.Record.Change?.Kind == StandbyChangeKind.ToLocal) return End(volume);
         return Start(volume, group)
-            ?? NoteCopy(volume)
+            ?? NoteCopy(volume, group)
             ?? NoteLag(volume, group)
             ?? NoteKeptFiles(volume)
             ?? ForgetRetired(volume)
@@ -36,7 +36,7 @@ internal static class ProgressRules
         return HistoryRules.WithMount(next, volume, group);
     }
 
-    private static StandbyRecord? NoteCopy(VolumeStanding volume)
+    private static StandbyRecord? NoteCopy(VolumeStanding volume, VolumeGroup group)
     {
         StandbyRecord record = volume.Record;
         if (volume.CurrentReportOf(record.Standby) is not { IsBroken: false }) return null;
@@ -44,7 +44,7 @@ internal static class ProgressRules
         if (!volume.IsCopySeen || HasLostSnapshots(volume) || record.Setback is not null) return null;
         if (volume.CurrentPrimaryReport?.LagSeconds is not { } lag) return null;
         long? lateSince = lag > StandbyLimits.LateAfterSeconds ? volume.Watch.ProtectedAt : null;
-        return WithLag(volume, lateSince) with { HasCopy = true };
+        return WithLag(volume, group, lateSince) with { HasCopy = true };
     }
 
     /// <summary>An idle primary never sends its last snapshot again. A drone of an earlier release reports no other position.</summary>
@@ -61,17 +61,22 @@ internal static class ProgressRules
         if (record.LateSince is not { } since)
         {
             bool isLate = group.Now - protectedAt > StandbyLimits.LateAfterSeconds;
-            return isLate ? WithLag(volume, protectedAt) : null;
+            return isLate ? WithLag(volume, group, protectedAt) : null;
         }
-        if (volume.CurrentPrimaryReport?.LagSeconds <= StandbyLimits.LateAfterSeconds / 2) return WithLag(volume, lateSince: null);
+        bool hasCaughtUp = volume.CurrentPrimaryReport?.LagSeconds <= StandbyLimits.LateAfterSeconds / 2;
+        if (hasCaughtUp) return WithLag(volume, group, lateSince: null);
 
         // A slow standby still advances.
-        return protectedAt - since > StandbyLimits.LateAfterSeconds ? WithLag(volume, protectedAt) : null;
+        return protectedAt - since > StandbyLimits.LateAfterSeconds ? WithLag(volume, group, protectedAt) : null;
     }
 
     /// <summary>The time holds only for a standby that still has the snapshot, so the record gets both.</summary>
-    private static StandbyRecord WithLag(VolumeStanding volume, long? lateSince) =>
-        volume.Record.Next() with { LateSince = lateSince, Protected = volume.Watch.Protected };
+    private static StandbyRecord WithLag(VolumeStanding volume, VolumeGroup group, long? lateSince) => volume.Record.Next() with
+    {
+        LateSince = lateSince,
+        LateSinceUnixSeconds = group.UnixSeconds - (group.Now - lateSince),
+        Protected = volume.Watch.Protected,
+    };
 
     /// <summary>This comes before <see cref="ForgetRetired"/>, after which the former primary is not asked any more.</summary>
     private static StandbyRecord? NoteKeptFiles(VolumeStanding volume)

@@ -56,6 +56,9 @@ public sealed record StandbyRecord
     /// <summary>The log time, in seconds, from which the standby may lack writes. Null while it keeps up.</summary>
     public long? LateSince { get; init; }
 
+    /// <summary>While <see cref="LateSince"/> is set: the same moment by the leader's clock. Log time misses outages.</summary>
+    public long? LateSinceUnixSeconds { get; init; }
+
     /// <summary>A failover that may lose more waits for a command. With zero, each failover waits.</summary>
     public required int MaxLossSeconds { get; init; }
 
