@@ -54,7 +54,7 @@ internal sealed class DroneServer : IAsyncDisposable
         var trust = new CertificateTrust(options.Authority, options.Clock);
         _callers = new CallerRules(trust, link, _tokens, options.History, options.NodeName);
         _tasks = new TaskEndpoint(options.PrintTask);
-        _commands = new CommandEndpoints(runtime);
+        _commands = new CommandEndpoints(runtime, volumes.Pauses);
         _ports = new PortEndpoints(runtime);
         _logs = new LogEndpoint(runtime, options.Clock);
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());

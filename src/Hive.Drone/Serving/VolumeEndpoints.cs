@@ -24,6 +24,8 @@ internal sealed class VolumeEndpoints(ClaimFolders folders, ClaimHolders holders
 
     private readonly SnapshotEndpoints _snapshots = new(folders);
 
+    public ContainerPauses Pauses => folders.Snapshots.Pauses;
+
     public ReplicaEndpoints Replicas { get; } = new(standby, new CertificateTrust(options.Authority, options.Clock));
 
     /// <summary>Returns 0 if the request was answered, otherwise the HTTP status of the error with its reason.</summary>

@@ -10,7 +10,7 @@ namespace Hive.Drone.Serving.Streams;
 /// Serves <c>/exec/NAMESPACE/POD/CONTAINER</c> and <c>/attach/NAMESPACE/POD/CONTAINER</c>. The
 /// queens have already checked the user's permission.
 /// </summary>
-internal sealed class CommandEndpoints(IContainerRuntime runtime)
+internal sealed class CommandEndpoints(IContainerRuntime runtime, ContainerPauses pauses)
 {
     /// <summary>
     /// How long a command may still read its input after the client has left. Before version 5, a
@@ -28,6 +28,9 @@ internal sealed class CommandEndpoints(IContainerRuntime runtime)
         await using CommandStreams? client = await CommandStreams.AcceptAsync(context, options);
         if (client is null) return default;
         var command = new CommandSpec(options.Command, options.Input, options.Terminal);
+
+        // No runtime starts a command in a container that is frozen for a snapshot.
+        await pauses.EndOf(running.RuntimeId).WaitAsync(context.RequestAborted);
         await CarryAsync(over => runtime.StartCommandAsync(running.RuntimeId, command, over), client,
             reportsExitCode: true, grace: options is { Input: true, Terminal: false } ? InputGrace : TimeSpan.Zero, context.RequestAborted);
         return default;
