@@ -27,6 +27,9 @@ internal sealed class Owner(Rack rack, Action<string> say) : IDisposable
     /// <summary>From the start of a backup until the loss of the database. Only the orders of these times may be missing.</summary>
     public List<(TimeSpan From, TimeSpan To)> LostTimes { get; } = [];
 
+    /// <summary>True if Hive has called a backup good, and its verification has not passed yet.</summary>
+    public bool HasUnverifiedBackup { get; set; }
+
     /// <summary>A folder outside all machines, which each of them sees like a share.</summary>
     public string Share => _home.CreateSubdirectory("share").FullName;
 

@@ -111,7 +111,9 @@ internal static class SuiteCommand
         foreach (string line in suite.Summary()) Console.WriteLine(line);
         foreach ((string text, string command) in run.Failures)
         {
-            IEnumerable<string> lines = text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Take(LinesOfFailure);
+            // A command prints the cause of its failure last.
+            string[] all = text.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+            IEnumerable<string> lines = all.Take(1).Concat(all.Skip(1).TakeLast(LinesOfFailure));
             Say(logs, $"FAILED: {string.Join("\n   ", lines)}\n   to repeat it: {command}");
         }
         if (run.Skipped > 0) Say(logs, "the time was over before all named steps had begun; raise --minutes, or leave it out");

@@ -48,9 +48,10 @@ internal sealed class SuiteRun(SuiteCall call, string logs, Action<string> say, 
                 return;
             }
             say($"to repeat it: {call.CommandFor(played)}");
+            int index = Failures.Count;
             Failures.Add((Explain(failure), call.CommandFor(played)));
             Round[] shortest = await ShrinkAsync(played, failure);
-            Failures[^1] = Failures[^1] with { Command = call.CommandFor(shortest) };
+            Failures[index] = Failures[index] with { Command = call.CommandFor(shortest) };
         }
     }
 
@@ -124,7 +125,7 @@ internal sealed class SuiteRun(SuiteCall call, string logs, Action<string> say, 
         SeededSuite suite, IEnumerator<Round> rounds, Action<Round, Shortfall[]> count)
     {
         string folder = Path.Combine(logs, string.Create(CultureInfo.InvariantCulture, $"cluster-{++_clusters}"));
-        await using TestBed bed = suite.CreateBed(new BedContext(call, folder, line => say($"   {line}"), cancellation));
+        TestBed bed = suite.CreateBed(new BedContext(call, folder, line => say($"   {line}"), cancellation));
         List<Round> played = [];
         try
         {
@@ -143,6 +144,23 @@ internal sealed class SuiteRun(SuiteCall call, string logs, Action<string> say, 
             say($"FAILED: {Explain(failure)}");
             await bed.DescribeAsync();
             return ([.. played], failure);
+        }
+        finally
+        {
+            await RemoveAsync(bed, played);
+        }
+    }
+
+    /// <summary>A cluster that cannot be removed is a further failure. It must not hide the earlier ones.</summary>
+    private async Task RemoveAsync(TestBed bed, List<Round> played)
+    {
+        try
+        {
+            await bed.DisposeAsync();
+        }
+        catch (Exception failure) when (!cancellation.IsCancellationRequested)
+        {
+            Failures.Add(($"the cluster cannot be removed: {Explain(failure)}", call.CommandFor(played)));
         }
     }
 

@@ -14,7 +14,15 @@ internal static partial class Disasters
     public static async Task BackUpAndVerifyAsync(Owner owner)
     {
         await BackUpAsync(owner);
+        owner.HasUnverifiedBackup = true;
+        await VerifyAsync(owner);
+    }
+
+    /// <summary>Verifies the last backup.</summary>
+    public static async Task VerifyAsync(Owner owner)
+    {
         await TypeAsync(owner, "backup", "verify", "--scratch", owner.Share);
+        owner.HasUnverifiedBackup = false;
     }
 
     /// <summary>The owner knows nothing but what <c>hive why</c> prints.</summary>

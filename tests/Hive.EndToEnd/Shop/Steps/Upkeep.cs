@@ -56,6 +56,7 @@ internal static class Upkeep
     /// <summary>Removes what an interrupted step may have left, and ships a good version.</summary>
     public static async Task TidyUpAsync(Owner owner)
     {
+        if (owner.HasUnverifiedBackup) await Disasters.VerifyAsync(owner);
         (await owner.Rack.KubectlAsync(null, "delete", "namespace", Neighbours.EditorObjects.Namespace, "--ignore-not-found")).Must();
         (await owner.Rack.KubectlAsync(null, "delete", "pod/chore", "-n", Owner.Namespace, "--ignore-not-found")).Must();
         await SetStrategyAsync(owner, "Recreate");

@@ -40,7 +40,7 @@ internal abstract record MixableStep(string Name) : Step(Name)
     /// <summary>Causes the fault or types the commands, checks the result, and ends the fault.</summary>
     public abstract Task MixAsync(Turn turn);
 
-    /// <summary>Heals a step that has failed beside a fault, and runs it alone. A failure with another cause shows again.</summary>
+    /// <summary>Heals a step that has failed beside a fault, and runs it alone. A lasting failure shows again.</summary>
     /// <param name="settleAsync">Waits until the cluster is whole.</param>
     public async Task RepeatAloneAsync(Turn turn, Func<Task> settleAsync)
     {
@@ -51,7 +51,8 @@ internal abstract record MixableStep(string Name) : Step(Name)
 
     /// <summary>
     /// Does what an owner does after other faults have made <see cref="MixAsync"/> fail at any point.
-    /// All faults have ended, and all nodes are ready. It must succeed.
+    /// All faults have ended, and all nodes are ready. It must succeed. It also checks what the step has
+    /// stored during the faults, because the repetition stores something new.
     /// </summary>
     protected abstract Task HealAsync(Turn turn);
 }

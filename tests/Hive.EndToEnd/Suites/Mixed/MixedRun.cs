@@ -3,7 +3,6 @@ using Hive.EndToEnd.Failovers;
 using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Shop;
 using Hive.EndToEnd.Shop.Steps;
-using Hive.TestKit;
 using Hive.TestKit.Racks;
 using Xunit;
 using StandbyRecord = Hive.Objects.StandbyRecord;
@@ -36,7 +35,7 @@ internal sealed class MixedRun(BedContext context, Action<string> noteDisturbanc
         TimeSpan start = Period.Now;
         await (round.Moves is [var only] ? StepOf(only).MixAsync(TurnOf(only, isAlone: true)) : OverlapAsync(round));
 
-        StandbyRecord after = await SettleAsync();
+        StandbyRecord after = await SettleAfterRebootsAsync();
         await Shop.UntilAsync(async () => await Visitor.FindWrongAnswerAsync(Owner.ExpectedAnswer) ?? await FindRedDiagnosisAsync());
         CheckVisits(round, Visitor.Since(start));
         await CheckOrdersAsync(round, before, after);
@@ -78,7 +77,7 @@ internal sealed class MixedRun(BedContext context, Action<string> noteDisturbanc
             await Shop.UntilAsync(Rack.View.QueensProblemAsync);
             await Owner.UncordonAllAsync();
             await Shop.UntilAsync(Rack.View.NodesProblemAsync);
-            await StepOf(disturbed).RepeatAloneAsync(TurnOf(disturbed, isAlone: true), SettleAsync);
+            await StepOf(disturbed).RepeatAloneAsync(TurnOf(disturbed, isAlone: true), SettleAfterRebootsAsync);
         }
     }
 
@@ -98,21 +97,24 @@ internal sealed class MixedRun(BedContext context, Action<string> noteDisturbanc
         }
     }
 
-    private async Task<StandbyRecord> SettleAsync()
+    /// <summary>After a reboot, the API shows the pods of the former boot as ready until its session has expired.</summary>
+    private async Task<StandbyRecord> SettleAfterRebootsAsync()
     {
-        await Shop.UntilAsync(FindStoppedDatabaseAsync);
+        await Shop.SettleAsync();
+        foreach (Machine machine in Rack.Machines)
+        {
+            string boot = (await machine.RunAsync("cat /proc/sys/kernel/random/boot_id")).Must().Output.Trim();
+            await Shop.UntilAsync(() => FindFormerBootAsync(machine, boot));
+        }
+        await Shop.UntilServingAsync();
         return await Shop.SettleAsync();
     }
 
-    /// <summary>After a reboot, the API shows the pods of the former boot as ready until its session has expired.</summary>
-    private async Task<string?> FindStoppedDatabaseAsync()
+    private async Task<string?> FindFormerBootAsync(Machine machine, string boot)
     {
-        foreach (string deployment in (string[])["deployment/db", "deployment/worker"])
-        {
-            ToolResult exec = await Rack.KubectlAsync(null, ["-n", Owner.Namespace, "exec", deployment, "--", "true"]);
-            if (exec.ExitCode != 0) return $"{deployment} runs no command: {exec}";
-        }
-        return null;
+        JsonNode? node = await Rack.View.GetAsync($"/api/v1/nodes/{machine.Node}");
+        string shown = $"{node?["status"]?["nodeInfo"]?["bootID"]}";
+        return shown.StartsWith(boot, StringComparison.Ordinal) ? null : $"{machine.Node} shows the boot {shown}, and not {boot}";
     }
 
     private async Task<string?> FindRedDiagnosisAsync()
