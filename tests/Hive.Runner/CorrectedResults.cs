@@ -38,8 +38,13 @@ internal sealed class CorrectedResults(IReadOnlyList<string> lines)
     private IEnumerable<string> LinesBelow(string? method) =>
         lines.SkipWhile(line => line != method).Skip(1).TakeWhile(line => line.StartsWith(' '));
 
-    private string? FailureOf(string? method) =>
-        LinesBelow(method).FirstOrDefault(line => line.StartsWith(FailsWith, StringComparison.Ordinal))?[FailsWith.Length..];
+    /// <summary>Returns null for an empty text too, because each failure would contain it.</summary>
+    private string? FailureOf(string? method)
+    {
+        string? line = LinesBelow(method).FirstOrDefault(line => line.StartsWith(FailsWith, StringComparison.Ordinal));
+        string? text = line?[FailsWith.Length..];
+        return string.IsNullOrWhiteSpace(text) ? null : text;
+    }
 
     private TestResult Excuse(TestResult test)
     {

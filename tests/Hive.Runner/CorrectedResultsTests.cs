@@ -38,5 +38,6 @@ public sealed class CorrectedResultsTests
 
         Assert.Empty(new CorrectedResults(lines).Unexplained);
         Assert.Equal(["A.Bare", "A.Listed"], new CorrectedResults(["A.Bare", "A.Listed", "  A reason."]).Unexplained);
+        Assert.Equal(["A.Empty"], new CorrectedResults(["A.Empty", "  A reason.", "  Fails with: "]).Unexplained);
     }
 }

@@ -32,9 +32,10 @@ internal static partial class Lots
     /// <summary>The classes with a long test, by their full names.</summary>
     public static List<Lot> LongTests(string repository) =>
     [
-        .. from file in Directory.EnumerateFiles(Path.Combine(repository, "tests"), "*Tests.cs", SearchOption.AllDirectories)
-           from name in LongClassesIn(File.ReadAllText(file))
-           select new Lot(name, Slowest.GetValueOrDefault(name.Split('.')[^1], SecondsOfLongTest)),
+        .. Directory.EnumerateFiles(Path.Combine(repository, "tests"), "*Tests*.cs", SearchOption.AllDirectories)
+            .SelectMany(file => LongClassesIn(File.ReadAllText(file)))
+            .Distinct()
+            .Select(name => new Lot(name, Slowest.GetValueOrDefault(name.Split('.')[^1], SecondsOfLongTest))),
     ];
 
     public static List<Lot> Mutants(string repository) =>
@@ -64,6 +65,6 @@ internal static partial class Lots
     [GeneratedRegex(@"^namespace ([\w.]+);", RegexOptions.Multiline)]
     private static partial Regex Namespace();
 
-    [GeneratedRegex(@"^\| (\w+) \| \d+ \|", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^\| *(\w+) *\| *\d+ *\|", RegexOptions.Multiline)]
     private static partial Regex MutantRow();
 }
