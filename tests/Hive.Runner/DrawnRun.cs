@@ -50,7 +50,7 @@ internal sealed class DrawnRun(Request request, Commands commands, Results resul
         // `dotnet test` succeeds if its filter misses a class.
         foreach (string missed in classes.Where(name => !tests.Any(test => IsIn(test.Method ?? "", name))))
         {
-            results.Add(new Part(missed, default, null, [new(missed, Outcome.Failed, $"it was drawn, and did not run; see {chosen.Logs}")]));
+            results.Add(new Part(missed, default, null, [new(missed, Outcome.Failed, $"it is drawn, and did not run; see {chosen.Logs}")]));
         }
     }
 
@@ -79,6 +79,7 @@ internal sealed class DrawnRun(Request request, Commands commands, Results resul
             Console.WriteLine(advice);
         }
         string detail = $"{ended.LastLines(30)}\nto repeat it: {Simulator} {string.Join(' ', words)}";
-        results.Add(new Part(name, ended.Took, ended.Processor, [new(name, ended.ExitCode == 0 ? Outcome.Passed : Outcome.Failed, detail)]));
+        Outcome outcome = ended.ExitCode == 0 ? Outcome.Passed : Outcome.Failed;
+        results.Add(new Part(name, ended.Took, ended.Processor, [new(name, outcome, detail)]));
     }
 }
