@@ -41,7 +41,7 @@ public sealed class ApiFeaturesTests
         string names = string.Join(',', Enumerable.Range(0, aliases).Select(number => $"name{number}"));
         var service = new Service { Metadata = new() { Annotations = StringMap.Of((DnsAliases.Annotation, names)) } };
 
-        Assert.Equal(warnings, KindOf<Service>.Definition.WarningsOf(service).Count());
+        Assert.Equal(warnings, KindOf<Service>.Definition.WarningsOf(service).Count);
     }
 
     [Fact]
