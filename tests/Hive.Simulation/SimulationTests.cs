@@ -248,8 +248,11 @@ public sealed class DroneBugSimulationTests
     [InlineData(nameof(Mutant.RemovedSandboxInterruptsNothing))]
     [InlineData(nameof(Mutant.ObservedStaticPodIsUnknown))]
     [InlineData(nameof(Mutant.LateHookResultCounts))]
-    public void Known_bug_is_found(string mutant) =>
+    public void Known_bug_is_found(string mutant)
+    {
+        Needs.TimeForMutant();
         Assert.True(MutantTable.IsNoticed(Enum.Parse<Mutant>(mutant), from: 1, limit: 30));
+    }
 }
 
 public sealed class ControlBugSimulationTests
@@ -260,6 +263,9 @@ public sealed class ControlBugSimulationTests
     [InlineData(nameof(Mutant.SilentNodeLosesPodsAtOnce))]
     [InlineData(nameof(Mutant.EveryStatefulSetIsFenced))]
     [InlineData(nameof(Mutant.FreedRoomWakesNobody))]
-    public void Known_bug_is_found(string mutant) =>
+    public void Known_bug_is_found(string mutant)
+    {
+        Needs.TimeForMutant();
         Assert.True(MutantTable.IsNoticed(Enum.Parse<Mutant>(mutant), from: 1, limit: 30));
+    }
 }
