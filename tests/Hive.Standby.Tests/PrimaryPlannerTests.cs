@@ -378,6 +378,20 @@ public sealed class PrimaryPlannerTests
         Assert.Equal("a", PrimaryPlanner.Plan(group)![0].Problem!.Offer);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Consent_ends_if_the_primary_returns_before_it_reports_under_the_present_record(bool isHeard)
+    {
+        StandbyRecord record = Well.Next() with { Accepted = "b", HasCopy = false };
+        VolumeStanding volume = Volume(record, isHeard ? Serving(5) : null, standby: null);
+        var primary = new NodeStanding("a") { MayWrite = true };
+
+        StandbyRecord[]? next = PrimaryPlanner.Plan(new VolumeGroup([volume], [primary], Now, Now));
+
+        Assert.Null(Assert.Single(next!).Accepted);
+    }
+
     [Fact]
     public void Consent_ends_if_the_accepted_copy_goes_back()
     {

@@ -6,16 +6,12 @@ internal static class FailoverRules
     /// <summary>Returns null if the group stays where it is.</summary>
     public static StandbyRecord[]? FailOver(VolumeGroup group)
     {
-        bool isAiling = group.Volumes.Any(volume => volume.IsAiling);
-        bool isWell = !isAiling && group.Volumes.All(volume => volume.CurrentPrimaryReport is not null) && !group.PrimaryNode.IsFenced;
-
         // The consent to a primary that went back waits for that node's report.
         bool isPrimaryAccepted = group.Accepted == group.PrimaryNode.Name;
         if (isPrimaryAccepted && group.HasSetback && !group.PrimaryNode.IsFenced) return null;
+        if (isPrimaryAccepted) return group.Each(volume => volume.Record.WithoutConsent());
 
-        // A user's consent holds for one failure.
-        if (group.Accepted is not null && (isWell || isPrimaryAccepted)) return group.Each(volume => volume.Record.WithoutConsent());
-
+        bool isAiling = group.Volumes.Any(volume => volume.IsAiling);
         bool hasNoWriter = group.PrimaryNode.IsFenced || (isAiling && group.Volumes.All(volume => volume.IsReleased));
         if (!hasNoWriter || FindObstacle(group) is not null) return null;
         if (!IsLossAccepted(group)) return group.Each(volume => volume.Record.WithoutConsent());
@@ -23,6 +19,26 @@ internal static class FailoverRules
         string node = (group.Accepted ?? group.Standby)!;
         SnapshotId[] bases = BasesOn(group, node);
         return [.. group.Volumes.Zip(bases, (volume, start) => Epochs.AfterFailover(volume, node, start, group.UnixSeconds))];
+    }
+
+    /// <summary>
+    /// Ends the consent to another node's copy when pods can run on the primary again, because it does
+    /// not cover their new writes. Returns null if the records stay as they are.
+    /// </summary>
+    public static StandbyRecord[]? EndConsent(VolumeGroup group)
+    {
+        if (group.Accepted is null || group.Accepted == group.PrimaryNode.Name) return null;
+        if (group.PrimaryNode.IsFenced) return null;
+        bool isPrimaryBack = group.Volumes.All(volume => MayServe(volume, group.PrimaryNode));
+        return isPrimaryBack ? group.Each(volume => volume.Record.WithoutConsent()) : null;
+    }
+
+    /// <summary>A node with a session starts pods even if the leader gets no report from it.</summary>
+    private static bool MayServe(VolumeStanding volume, NodeStanding primary)
+    {
+        if (volume.IsAiling) return false;
+        if (volume.LastPrimaryReport is not { } report) return primary.MayWrite;
+        return report.IsServing || volume.CurrentPrimaryReport is not null;
     }
 
     /// <summary>False if the accepted copy has gone back since a user has read what it lacks.</summary>

@@ -37,7 +37,8 @@ public static class PrimaryPlanner
 
     /// <summary>The first rule that changes a record wins. The others get their turn in a later round.</summary>
     private static StandbyRecord[]? ApplyFirstRule(VolumeGroup group) =>
-        HistoryRules.Advance(group)
+        FailoverRules.EndConsent(group)
+        ?? HistoryRules.Advance(group)
         ?? PartnerRules.Update(group)
         ?? group.TryEach(volume => ProgressRules.Advance(volume, group))
         ?? RollbackRules.Advance(group)
