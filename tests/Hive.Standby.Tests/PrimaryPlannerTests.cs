@@ -417,6 +417,18 @@ public sealed class PrimaryPlannerTests
     }
 
     [Fact]
+    public void Old_folder_stays_a_setback_after_the_cluster_has_gone_back()
+    {
+        ReplicaReport folder = Copy() with { HasFolder = true, HadFolderAtStart = true, Mount = StandbyLimits.LeastMountId };
+        StandbyRecord record = Well with { Reached = new(At(5), Well.Epoch), Setback = new(null), IsUnconfirmed = true };
+
+        StandbyRecord next = Settle(record, folder, Copy(5));
+
+        Assert.Equal(Well.Origin, next.Origin);
+        Assert.NotNull(next.Setback);
+    }
+
+    [Fact]
     public void Record_whose_branches_an_earlier_release_has_dropped_raises_no_alarm()
     {
         const long Mount = StandbyLimits.LeastMountId;

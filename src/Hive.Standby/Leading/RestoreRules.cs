@@ -114,6 +114,9 @@ public static class RestoreRules
         if (hasLostItsEnd) record = record with { IsEnded = false, Change = null };
 
         bool changesClass = record.Change?.Kind is StandbyChangeKind.FromLocal or StandbyChangeKind.ToLocal;
+
+        // The restore may have loaded a backup of the volume. A folder that is known to be a setback is no backup.
+        bool mayHaveBackup = volume.LastPrimaryReport is { HasFolder: true } && record.Setback is null;
         return record with
         {
             Serial = Math.Max(record.Serial, group.UnixSeconds) + StandbyLimits.SerialGap,
@@ -124,9 +127,7 @@ public static class RestoreRules
             Target = null,
             Problem = null,
             Prepared = null,
-
-            // The restore may have loaded a backup of the volume.
-            Reached = volume.LastPrimaryReport is { HasFolder: true } ? null : record.Reached,
+            Reached = mayHaveBackup ? null : record.Reached,
 
             // The restored cluster counts these revisions a second time.
             PendingRollback = null,
