@@ -86,6 +86,10 @@ public sealed class VolumeHistory
         SnapshotPlace place = Locate(snapshot, label);
         if (!IsForked(place)) return false;
 
+        // Queens of another history have admitted this mount, so no failover of this record has named its writes.
+        bool listsAllMounts = _branches.Length < StandbyLimits.Branches;
+        if (listsAllMounts && place.Branch == label && !Lists(place.Branch)) return true;
+
         // A primary keeps its former writable copy, which has all writes of its snapshots. If a later epoch has
         // begun with those writes, the node may have deleted that copy, or lost it by going back.
         bool isOwn = _branches.Any(branch => branch.Node == node && branch.Epoch == snapshot.Epoch);

@@ -428,6 +428,25 @@ public sealed class PrimaryPlannerTests
         Assert.NotNull(next.Setback);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Writes_of_a_former_primary_under_other_queens_are_named_before_pods_start(bool isOfOtherQueens)
+    {
+        const long Listed = StandbyLimits.LeastMountId, Foreign = Listed + 1, NewMount = Listed + 2;
+        long epoch = Well.Epoch + 1;
+        VolumeBranch[] branches = [new(Listed, Well.Epoch, "b"), new(epoch, epoch, "a", new(At(2), Listed))];
+        StandbyRecord record = Well with { Epoch = epoch, Base = At(2), Branches = branches };
+        ReplicaReport primary = Serving(2) with { Record = record, Mount = NewMount };
+        Dictionary<string, long> labels = new() { [$"{At(7)}"] = isOfOtherQueens ? Foreign : Listed };
+        ReplicaReport former = Copy(7) with { Record = record, Labels = labels, OwnEpochs = [Well.Epoch] };
+
+        StandbyRecord next = Plan(Volume(record, primary, former))[0];
+
+        Assert.True(next.Admits(NewMount));
+        Assert.Equal(isOfOtherQueens ? At(7) : null, next.LastFork?.Kept);
+    }
+
     [Fact]
     public void Record_whose_branches_an_earlier_release_has_dropped_raises_no_alarm()
     {

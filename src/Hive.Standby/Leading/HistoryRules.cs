@@ -138,6 +138,9 @@ internal static class HistoryRules
         // The standby's copy counts again when the primary reports how far it is behind.
         StandbyRecord next = record.Next();
         if (HasUncountedLag(volume, group)) next = next with { HasCopy = false, LateSince = null };
+
+        // The pods must not start before a user can see that their files lack the writes of a former primary.
+        if (FindFork(volume, group) is { HasOwnCopy: true } fork) next = next with { LastFork = fork };
         return WithMount(next, volume, group);
     }
 
@@ -191,8 +194,12 @@ internal static class HistoryRules
         return record.Next().WithoutConsent() with { Setback = null, Change = change, Problem = null };
     }
 
-    /// <summary>Lets a node keep its stray snapshots as a folder. The record names one at a time.</summary>
-    private static StandbyRecord? NoteFork(VolumeStanding volume, VolumeGroup group)
+    /// <summary>Lets a node keep its stray snapshots as a folder.</summary>
+    private static StandbyRecord? NoteFork(VolumeStanding volume, VolumeGroup group) =>
+        FindFork(volume, group) is { } fork ? volume.Record.Next() with { LastFork = fork } : null;
+
+    /// <summary>Finds the next fork to name. The record has room for one, so this returns null until the last one is kept.</summary>
+    private static StandbyFork? FindFork(VolumeStanding volume, VolumeGroup group)
     {
         StandbyRecord record = volume.Record;
         bool isBeingKept = record.LastFork is { } last && volume.StraysOn(last.Node).Contains(last.Kept);
@@ -202,7 +209,7 @@ internal static class HistoryRules
             if (volume.StraysOn(node).LastOrDefault() is not { } stray) continue;
             SnapshotId? backTo = volume.History.IsDisplaced(stray) ? null : volume.History.FindLastShared(volume.Locate(node, stray));
             bool hasOwnCopy = stray.Epoch != record.Epoch && volume.ReportOf(node)!.OwnEpochs?.Contains(stray.Epoch) == true;
-            return record.Next() with { LastFork = new StandbyFork(node, stray, group.UnixSeconds, backTo) { HasOwnCopy = hasOwnCopy } };
+            return new StandbyFork(node, stray, group.UnixSeconds, backTo) { HasOwnCopy = hasOwnCopy };
         }
         return null;
     }
