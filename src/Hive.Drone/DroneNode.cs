@@ -391,11 +391,14 @@ public sealed class DroneNode
 
     private void TakeEvicted(DroneInput.Evicted evicted)
     {
-        if (!_pods.TryGetValue(evicted.Pod, out PodState? state) || state.Desired is not { } pod
-            || state.Memory.Record.Terminal is not null)
+        if (!_pods.TryGetValue(evicted.Pod, out PodState? state) || state.Desired is not { } pod) return;
+        if (state.Memory.HasOnlyLogs)
         {
-            return;
+            state.Memory = state.Memory with { MustFreeSpace = true };
+            state.Dirty = true;
+            _events.Add(new PodEvent(pod, false, "LogsRemoved", evicted.Message));
         }
+        if (state.Memory.Record.Terminal is not null) return;
         state.Memory = state.Memory with
         {
             Record = state.Memory.Record with

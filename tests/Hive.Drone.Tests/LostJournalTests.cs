@@ -87,7 +87,7 @@ public sealed class LostJournalTests
         node.Step(Listed(Succeeded), Now);
         node.Step(new DroneInput.Seen(1, []), Now);
 
-        Assert.Empty(node.TakeReady().Orders);
+        Assert.IsType<Order.CleanUp>(Assert.Single(node.TakeReady().Orders));
     }
 
     private static DroneNode Start(JournalState journal) => new(new NodeFacts("n1", "10.0.0.1", "sim"), journal, null, Now);

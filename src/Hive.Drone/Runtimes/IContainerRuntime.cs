@@ -103,6 +103,12 @@ public interface IContainerRuntime : IImageSource, IFeatureSource, IAsyncDisposa
     /// </summary>
     Task<OrderOutcome> StopContainerAsync(string runtimeId, string? signal, TimeSpan grace, CancellationToken cancellation);
 
+    /// <summary>
+    /// Frees the namespaces, mounts and cgroups of a pod that will never run again. Its containers stay
+    /// listed, with their logs. An engine has done this when it stopped them.
+    /// </summary>
+    Task<OrderOutcome> ReleaseAsync(PodUid pod, CancellationToken cancellation) => Task.FromResult(OrderOutcome.Done);
+
     /// <summary>Removes a stopped container or sandbox. Returns Done if there is none.</summary>
     Task<OrderOutcome> RemoveAsync(string runtimeId, CancellationToken cancellation);
 

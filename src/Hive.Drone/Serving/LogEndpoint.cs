@@ -39,6 +39,11 @@ internal sealed class LogEndpoint(IContainerRuntime runtime, TimeProvider clock)
         }
         if ((query.Previous ? Ended(pod, container) : pod.Observed?.LatestStarted(container)) is not { } chosen)
         {
+            if (!query.Previous && pod.Memory.Record.Terminal is not null && pod.Memory.Record.Of(container).LastExit is not null)
+            {
+                return (400, $"container \"{container}\" in pod \"{name}\" is terminated, and its node has removed it; "
+                    + "`hive logs` may still show the end of its log");
+            }
             return (400, query.Previous
                 ? $"previous terminated container \"{container}\" in pod \"{name}\" not found"
                 : $"container \"{container}\" in pod \"{name}\" is waiting to start: {Waiting(pod, container)}");

@@ -79,6 +79,8 @@ internal sealed class OrderCarrier(
 
     private async Task<OrderOutcome> CleanUpAsync(Order.CleanUp order, CancellationToken cancellation)
     {
+        OrderOutcome released = order.KeepsFiles ? OrderOutcome.Done : await runtime.ReleaseAsync(order.Pod, cancellation);
+        if (released.Result != OrderResult.Done) return released;
         ControlGroups.RemoveForPod(runtime.ControlGroup, order.Pod);
         return await volumes.CleanUpAsync(order, cancellation);
     }

@@ -17,6 +17,7 @@ internal static class ContainerStatuses
         bool hasEndedElsewhere = current is null && record.LastExit is null
             && context.Desired!.Pod.Status.Phase is PodPhase.Succeeded or PodPhase.Failed;
         if (hasEndedElsewhere && Shown(context, container.Name) is { State.Terminated: not null } known) return known;
+        if (FindFinal(context, current) is { } final) return final;
         // A container that has just ended is shown as running until its end is processed, with exit code and termination
         // message.
         bool running = current is { Phase: ContainerPhase.Running } or { Phase: ContainerPhase.Exited, StartedAt: not null }
@@ -52,6 +53,17 @@ internal static class ContainerStatuses
             ImageID = runtimeId.Length == 0 ? "" : ImageOf(context, container.Name, shown),
             ContainerID = runtimeId.Length == 0 ? "" : $"{context.Node.RuntimeName}://{runtimeId}",
         };
+    }
+
+    /// <summary>
+    /// Finds the status that the API shows for a finished pod's container. It stands, because the
+    /// termination message and the cgroup may be gone. Returns null if there is none.
+    /// </summary>
+    private static ContainerStatus? FindFinal(PlanningContext context, ObservedContainer? current)
+    {
+        if (!context.Memory.IsEndShown || current is not { Phase: ContainerPhase.Exited }) return null;
+        ContainerStatus? shown = Shown(context, current.Name);
+        return shown?.State.Terminated?.ContainerID == $"{context.Node.RuntimeName}://{current.RuntimeId}" ? shown : null;
     }
 
     /// <summary>As with a kubelet, a pulled image is named by its repository and digest. Any other has the runtime's id.</summary>

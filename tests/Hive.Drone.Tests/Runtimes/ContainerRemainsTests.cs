@@ -26,5 +26,22 @@ public sealed class ContainerRemainsTests : IDisposable
         Assert.Equal("kept", Path.GetFileName(Assert.Single(Directory.GetDirectories(paths.Pods))));
     }
 
+    [Fact]
+    public void Exit_code_of_a_removed_container_goes_and_that_of_another_stays()
+    {
+        var paths = new ProcessPaths(_root.FullName);
+        paths.Make();
+        ContainerId removed = new(new("pod"), "app", 0), kept = removed with { Attempt = 1 };
+        Directory.CreateDirectory(paths.Container(kept));
+        foreach (string file in (string[])[paths.Exit(removed), paths.Exit(kept), Path.Combine(paths.Container(kept), "container.json")])
+        {
+            File.WriteAllText(file, "");
+        }
+
+        new ContainerFiles(paths).DeleteRemains();
+
+        Assert.Equal([paths.Exit(kept)], Directory.GetFiles(paths.Exits));
+    }
+
     public void Dispose() => _root.Delete(recursive: true);
 }

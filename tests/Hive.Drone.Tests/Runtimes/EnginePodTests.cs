@@ -65,6 +65,29 @@ public abstract class EnginePodTests(IContainerEngine engine)
         Assert.Equal(("Succeeded", $"{address}"), (drone.Queens.StatusOf("job").Phase, drone.Queens.StatusOf("job").PodIP));
     }
 
+    [Fact]
+    public async Task Finished_pod_gives_back_its_volumes_and_mounts_and_keeps_its_termination_message()
+    {
+        await engine.ImportAsync("local/job:1", "0");
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync(engine.Runtime, engine.Socket);
+        VolumeMount[] mounts = [new() { Name = "memory", MountPath = "/memory" }];
+        Pod pod = Box("job", "echo x >/memory/x; echo last >/dev/termination-log; echo done", main => main with { VolumeMounts = mounts });
+        Volume[] volumes = [new() { Name = "memory", EmptyDir = new() { Medium = "Memory" } }];
+
+        drone.Queens.Put(pod with { Spec = pod.Spec with { RestartPolicy = "Never", Volumes = volumes } });
+
+        await drone.UntilAsync("the pod has ended", () => drone.Queens.StatusOf("job").Phase == "Succeeded");
+        await drone.UntilAsync("its folder is gone", () => !Directory.Exists(Path.Combine(drone.Directory, "pods", pod.Metadata.Uid)));
+        Assert.DoesNotContain(pod.Metadata.Uid, await File.ReadAllTextAsync("/proc/self/mountinfo"), StringComparison.Ordinal);
+        await drone.StopAsync();
+        Directory.Delete(Path.Combine(drone.Directory, "journal"), recursive: true);
+        await drone.StartAgainAsync();
+        drone.Queens.Put(Box("job", "sleep 600", main => main) with { Metadata = pod.Metadata with { Name = "next", Uid = "next" } });
+        await drone.UntilAsync("the drone has reported since", () => drone.Queens.StatusOf("next").Phase == "Running");
+        Assert.Equal("done\n", await drone.LogAsync("job/main", 1));
+        Assert.Equal("last\n", Of(drone, "job")!.State.Terminated!.Message);
+    }
+
     /// <summary>The route to a pod ends with its interface. Another one marks the address as taken.</summary>
     private static bool HasRoute(IPAddress address) => File.ReadAllText("/proc/net/route")
         .Contains($"\t{BitConverter.ToUInt32(address.GetAddressBytes()):X8}\t", StringComparison.Ordinal);

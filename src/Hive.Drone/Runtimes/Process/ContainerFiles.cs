@@ -41,8 +41,17 @@ internal sealed class ContainerFiles(ProcessPaths paths)
         File.Delete(paths.Attach(id));
     }
 
+    /// <summary>Deletes what an ended container has written, and its variables. What tells of its end stays too.</summary>
+    public void KeepOnlyLog(ContainerId id)
+    {
+        string folder = paths.Container(id), log = Path.Combine(folder, "log");
+        string[] kept = [Record(folder), State(id), log, LogFiles.Older(log)];
+        foreach (string entry in Directory.GetFileSystemEntries(folder).Except(kept)) FileTree.Delete(entry);
+        File.Delete(paths.Attach(id));
+    }
+
     /// <summary>
-    /// Deletes the folders that a killed drone has left during a removal. Call this before any container
+    /// Deletes the files that a killed drone has left during a removal. Call this before any container
     /// is started, because a new container's folder has no record for a moment.
     /// </summary>
     public void DeleteRemains()
@@ -51,6 +60,11 @@ internal sealed class ContainerFiles(ProcessPaths paths)
         {
             foreach (string container in FoldersIn(pod).Where(IsRemainder)) FileTree.Delete(container);
             if (!Directory.EnumerateFileSystemEntries(pod).Any()) Directory.Delete(pod);
+        }
+        foreach (string exit in Directory.Exists(paths.Exits) ? Directory.GetFiles(paths.Exits) : [])
+        {
+            bool isLeft = ContainerId.TryParse(Path.GetFileName(exit), out ContainerId id) && !Directory.Exists(paths.Container(id));
+            if (isLeft) Delete(id);
         }
     }
 

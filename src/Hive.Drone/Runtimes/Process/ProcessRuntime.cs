@@ -33,6 +33,7 @@ public sealed class ProcessRuntime : IContainerRuntime
     private readonly ContainerFiles _containers;
     private readonly PlainContainers _plain;
     private readonly OciContainers _isolated;
+    private readonly ProcessPods _pods;
     private readonly ProcessFeatures _plainFeatures, _isolatedFeatures;
     private readonly SemaphoreSlim _changed = new(0, 1);
     private readonly FileSystemWatcher _watcher;
@@ -49,6 +50,7 @@ public sealed class ProcessRuntime : IContainerRuntime
         DeleteRemains(options);
         _plain = new PlainContainers(machine, _containers, _sandboxes);
         _isolated = new OciContainers(machine, _containers, _sandboxes, _plainImages, options);
+        _pods = new ProcessPods(_paths, _containers, _sandboxes, _isolated);
         _plainFeatures = new ProcessFeatures(RuntimeAbilities.BuiltInPlain, machine, _isolated);
         _isolatedFeatures = new ProcessFeatures(RuntimeAbilities.BuiltInIsolated, machine, _isolated);
         _watcher = new FileSystemWatcher(_paths.Exits);
@@ -247,47 +249,12 @@ public sealed class ProcessRuntime : IContainerRuntime
         return ended ? OrderOutcome.Done : OrderOutcome.Retry("", $"process {pids.Child} cannot be killed");
     }
 
-    public async Task<OrderOutcome> RemoveAsync(string runtimeId, CancellationToken cancellation)
-    {
-        if (!ContainerId.TryParse(runtimeId, out ContainerId id)) return OrderOutcome.Done;
-        try
-        {
-            if (id.IsSandbox)
-            {
-                await _isolated.RemoveSandboxAsync(id, cancellation);
-                _sandboxes.Remove(id);
-                return OrderOutcome.Done;
-            }
-            if (_containers.RunningProcesses(id) is not null) return OrderOutcome.Retry("", $"{id} still runs");
-            if (_containers.Find(id) is { } record)
-            {
-                await _isolated.DismantleAsync(id, record, cancellation);
-                ControlGroups.Kill(record.Cgroups);
-                ControlGroups.Remove(record.Cgroups);
-            }
-            _containers.Delete(id);
-            return OrderOutcome.Done;
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            return OrderOutcome.Retry("", failure.Message);
-        }
-    }
+    public Task<OrderOutcome> ReleaseAsync(PodUid pod, CancellationToken cancellation) => _pods.ReleaseAsync(pod, cancellation);
 
-    public Task<ImmutableArray<ObservedPod>> ListOwnAsync(CancellationToken cancellation)
-    {
-        var pods = ImmutableArray.CreateBuilder<ObservedPod>();
-        foreach (string directory in Directory.EnumerateDirectories(_paths.Pods).Order(StringComparer.Ordinal))
-        {
-            var uid = new PodUid(Path.GetFileName(directory));
-            SandboxRecord? sandbox = _sandboxes.Find(uid);
-            ImmutableArray<ObservedContainer> containers = [.. _containers.Observe(uid)];
-            if (sandbox is null && containers.IsEmpty) continue;
-            pods.Add(new ObservedPod(uid, sandbox?.Namespace ?? "", sandbox?.Name ?? "", 0,
-                sandbox is null ? null : _sandboxes.Observe(uid, sandbox), containers));
-        }
-        return Task.FromResult(pods.ToImmutable());
-    }
+    public Task<OrderOutcome> RemoveAsync(string runtimeId, CancellationToken cancellation) =>
+        ContainerId.TryParse(runtimeId, out ContainerId id) ? _pods.RemoveAsync(id, cancellation) : Task.FromResult(OrderOutcome.Done);
+
+    public Task<ImmutableArray<ObservedPod>> ListOwnAsync(CancellationToken cancellation) => Task.FromResult(_pods.List());
 
     public async Task<ExecOutcome> ExecAsync(
         string runtimeId, IReadOnlyList<string> command, TimeSpan timeout, CancellationToken cancellation)

@@ -79,10 +79,11 @@ internal sealed class ProcessSandboxes(ProcessPaths paths, string bootId, string
         }
     }
 
-    /// <summary>Also deletes the pod's folder once it is empty.</summary>
+    public void RemoveNetwork(ContainerId id) => NetworkNamespaces.Remove(paths.Network(id.Pod, id.Attempt));
+
+    /// <summary>Deletes the record, and the pod's folder once it is empty.</summary>
     public void Remove(ContainerId id)
     {
-        NetworkNamespaces.Remove(paths.Network(id.Pod, id.Attempt));
         lock (_records)
         {
             if (RecordOf(id) is not null)
