@@ -175,6 +175,19 @@ public sealed class MachineTests
         Assert.Equal(("on n1, its disk is read-only", "persistentvolumeclaim/data"), (fault.Cause, $"{Assert.Single(fault.Affected)}"));
     }
 
+    [Theory]
+    [InlineData("pushed images (800Mi)", "hive image remove")]
+    [InlineData("unused or deleted volume pvc-1 (800Mi)", "hive volume remove")]
+    [InlineData("finished pods (800Mi)", "kubectl delete pods")]
+    [InlineData("claim default/db (800Mi)", "hive volume move")]
+    public void Full_disk_names_the_command_that_frees_its_largest_user(string user, string command)
+    {
+        Node($"{Ready}, {{type: DiskPressure, status: 'True', message: 'the disk is almost full. Most bytes: {user}'}}");
+        _world.Pass(60);
+
+        Assert.Contains(command, Expect("node-pressure", Failure).Remedy, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Pod_that_waits_for_a_full_node_is_an_effect_of_the_pressure()
     {

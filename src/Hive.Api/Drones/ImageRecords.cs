@@ -27,7 +27,7 @@ internal sealed class ImageRecords(IQueen queen, ObjectStorage storage, StoreCli
     public Stored<PushedImage>? Find(StoreSnapshot at, string image) =>
         PushedImages.RecordName(image) is { } name ? storage.Find<PushedImage>(at, "", name) : null;
 
-    /// <summary>The digests for a node's architecture, by the names of their records.</summary>
+    /// <summary>The digests for a node's architecture, by the names of their records, and the unused records.</summary>
     /// <param name="image">Empty for all images.</param>
     public async ValueTask<Outcome<JsonObject>> DigestsAsync(string node, string image, CancellationToken cancellation)
     {
@@ -40,7 +40,11 @@ internal sealed class ImageRecords(IQueen queen, ObjectStorage storage, StoreCli
         {
             if (NodeVersions.Find(record, node, architecture) is { } digest) digests[record.Name] = digest;
         }
-        return new JsonObject { ["digests"] = digests };
+        IEnumerable<JsonNode> unused = records.OfType<PushedImage>()
+            .Where(record => record.Status.UnusedSince is not null)
+            .OrderBy(record => record.Spec.PushedAt)
+            .Select(record => JsonValue.Create(record.Name));
+        return new JsonObject { ["digests"] = digests, ["unused"] = new JsonArray([.. unused]) };
     }
 
     /// <summary>Records a version that a node has installed. The versions for other architectures stay.</summary>

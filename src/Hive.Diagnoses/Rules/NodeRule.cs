@@ -1,3 +1,5 @@
+using DiskUsers = Hive.Objects.Contracts.DiskUsers;
+
 namespace Hive.Diagnoses;
 
 /// <summary>A node is not ready, is short of something, or has a fault.</summary>
@@ -125,7 +127,8 @@ internal static class NodeRule
 
     private static Finding? FindingOf(string condition, string message) => condition switch
     {
-        "MemoryPressure" or "DiskPressure" or "PIDPressure" or "NetworkUnavailable" =>
+        "DiskPressure" => new Finding("node-pressure", message, DiskRemedy(message)),
+        "MemoryPressure" or "PIDPressure" or "NetworkUnavailable" =>
             new Finding("node-pressure", message, "Run `hive doctor` on the machine, and free what it lacks."),
         DroneConditions.CannotStartPods =>
             new Finding("node-fault", message, "Run `hive doctor` and `dmesg` on the machine. It takes pods again when the fault ends."),
@@ -133,4 +136,19 @@ internal static class NodeRule
             new Finding("node-fault", message, "Run `hive doctor` on the machine, and check the firewalls between the nodes."),
         _ => null,
     };
+
+    /// <summary>Names a command for each user of the disk that the node has named.</summary>
+    private static string DiskRemedy(string message)
+    {
+        (string User, string Remedy)[] remedies =
+        [
+            (DiskUsers.PushedImages, "`hive image list` shows the pushed images, and `hive image remove IMAGE` frees one."),
+            (DiskUsers.IdleVolume, "`hive volume list` shows the deleted volumes, and `hive volume remove NAME` frees one for good."),
+            (DiskUsers.FinishedPods, "`kubectl delete pods -A --field-selector status.phase=Succeeded` frees the finished pods."),
+            (DiskUsers.Claim, "`hive volume move CLAIM --to NODE` moves a claim to another disk."),
+        ];
+        IEnumerable<string> named = remedies.Where(one => message.Contains($" {one.User} ", StringComparison.Ordinal))
+            .Select(one => one.Remedy);
+        return string.Join(' ', named.Append("Run `hive doctor` on the machine, and free what it lacks."));
+    }
 }

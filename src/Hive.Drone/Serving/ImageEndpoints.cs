@@ -64,7 +64,8 @@ internal sealed class ImageEndpoints(IContainerRuntime runtime, SharedImages sha
         string name = context.Request.Query["name"].ToString();
         // Images from a registry may be secret. So nodes exchange only images that an administrator pushed.
         if (!shared.Contains(name)) return (404, $"no image {name} was pushed to this node");
-        if (await versions.FindInstalledAsync(name, null, context.RequestAborted) is { } version)
+        ImageVersion? installed = await versions.FindInstalledAsync(name, null, context.RequestAborted);
+        if ((installed ?? await versions.FindPackedAsync(name, context.RequestAborted)) is { } version)
         {
             await versions.Blobs.WriteArchiveAsync(version.Digest, name, context.Response.Body, context.RequestAborted);
             return (0, "");

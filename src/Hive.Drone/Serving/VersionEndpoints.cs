@@ -12,12 +12,15 @@ namespace Hive.Drone.Serving;
 /// </summary>
 internal sealed class VersionEndpoints(PushedVersions versions, ImagePeers peers)
 {
+    private const string FullDiskRemedy = ". `hive image list` shows the pushed images, and `hive image remove IMAGE` frees one";
+
     /// <inheritdoc cref="ImageEndpoints.ServeAsync"/>
     public async Task<(int Code, string Reason)> ServeAsync(HttpContext context, string image, ImageSource? source)
     {
         try
         {
             var digest = Digest.Parse(context.Request.Query["digest"].ToString());
+            if (context.Request.Method is "PUT" or "POST") await versions.MakeRoomAsync(context.RequestAborted);
             JsonObject? answer = context.Request.Method switch
             {
                 "GET" => await DescribeAsync(image, digest, context.RequestAborted),
@@ -31,7 +34,8 @@ internal sealed class VersionEndpoints(PushedVersions versions, ImagePeers peers
         }
         catch (IOException failure)
         {
-            return (422, failure.Message);
+            bool isDiskFull = failure.Message.Contains("no space left on device", StringComparison.OrdinalIgnoreCase);
+            return (422, isDiskFull ? failure.Message + FullDiskRemedy : failure.Message);
         }
     }
 

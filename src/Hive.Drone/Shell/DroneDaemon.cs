@@ -126,7 +126,8 @@ public sealed class DroneDaemon : IAsyncDisposable
         DroneJournal journal = OpenJournal(options, machineBoot);
         var shared = new SharedImages(Path.Combine(options.DataDirectory, "shared-images"));
         var peers = new ImagePeers(runtime, shared, link, options);
-        var versions = new PushedVersions(Path.Combine(options.DataDirectory, "pushed"), runtime, shared, options.Clock);
+        string pushedFolder = Path.Combine(options.DataDirectory, "pushed");
+        var versions = new PushedVersions(pushedFolder, runtime, shared, options.Clock);
         var recorded = new RecordedImages(versions, peers, link, options);
         var description = new NodeDescription(options, runtime, shared);
         NodeRoom room = description.Room();
@@ -173,7 +174,10 @@ public sealed class DroneDaemon : IAsyncDisposable
         var standby = StandbyVolumes.Attach(volumes, loop, peers.Channel, link, options);
         var paths = new KnownPaths(runtime);
         var meter = new UsageMeter(loop, options.Clock);
-        var pressure = new PressureWatch(loop, meter, volumes, pulled, paths, runtime, options);
+        var census = new DiskCensus(volumes, paths, meter, pushedFolder);
+        var spare = new SpareFiles(loop, pulled, recorded, census, runtime, options.Clock);
+        var pressure = new PressureWatch(loop, meter, volumes, spare, census, paths, runtime, options);
+        versions.MakeRoomAsync = pressure.MakeRoomAsync;
         var health = new HealthWatch(loop, pressure, journal, sandboxes.Failures, options);
         var sizes = new VolumeSizes(volumes.Folders, options.Clock);
         options = options with

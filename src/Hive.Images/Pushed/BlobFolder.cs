@@ -16,6 +16,16 @@ public sealed class BlobFolder(string folder)
     /// <summary>The manifest of a version, and the blobs that it names if it is here and intact.</summary>
     public IEnumerable<Digest> PartsOf(Digest version) => [version, .. FindManifest(version)?.Parts ?? []];
 
+    /// <summary>Returns zero if the blob is not here.</summary>
+    public long SizeOf(Digest blob) => new FileInfo(PathOf(blob)) is { Exists: true } file ? file.Length : 0;
+
+    /// <summary>Reads all blobs of a version. Returns false if one is missing or damaged.</summary>
+    public bool IsIntact(Digest version)
+    {
+        DeleteDamaged(version);
+        return PartsOf(version).All(blob => File.Exists(PathOf(blob)));
+    }
+
     /// <summary>Finds the blobs that a version still needs. The others count as just received, so that they stay until it is whole.</summary>
     public List<Digest> Reserve(Digest version)
     {

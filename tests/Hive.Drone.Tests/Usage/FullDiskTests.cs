@@ -87,6 +87,36 @@ public sealed class FullDiskTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Finished_pod_frees_what_it_wrote_to_its_root()
+    {
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync(dataFolder: Data);
+
+        drone.Queens.Put(Running("job", Publish("shell", 0), "head -c 50000000 /dev/zero >/f; echo done"));
+
+        await drone.UntilAsync("ended", () => drone.Queens.StatusOf("job").Phase == "Succeeded");
+        await drone.UntilAsync("room", () => DiskCalls.SpaceAt(Data)!.Value.AvailableBytes > 100 << 20);
+        Assert.Equal("done\n", await drone.LogAsync("job/main", 1));
+    }
+
+    [Fact]
+    public async Task Image_that_only_a_finished_pod_has_goes_when_room_is_short_and_other_logs_stay()
+    {
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync(dataFolder: Data);
+        drone.Queens.Put(Running("old", Publish("large", 20), "echo old"));
+        drone.Queens.Put(TestPods.Shell("other", "echo other", restart: "Never"));
+        await drone.UntilAsync("ended", () => drone.Queens.Names().All(name => drone.Queens.StatusOf(name).Phase == "Succeeded"));
+        await drone.UntilAsync("given back", () => Directory.GetDirectories(_disks["data/pods"]).Length == 0);
+        long free = DiskCalls.SpaceAt(Data)!.Value.AvailableBytes;
+
+        await Script.RunAsync(Data, $"fallocate -l {free - (12 << 20)} filler");
+
+        await drone.UntilAsync("room", () => DiskCalls.SpaceAt(Data)!.Value.AvailableBytes > 30 << 20);
+        Assert.Contains(drone.Queens.Events, news => news.Reason == "LogsRemoved");
+        Assert.Equal("Completed", Of(drone, "old")!.State.Terminated!.Reason);
+        Assert.Equal("other\n", await drone.LogAsync("other/main", 1));
+    }
+
+    [Fact]
     public async Task Image_is_removed_from_a_disk_without_a_free_byte()
     {
         var store = new ImageStore(Path.Combine(Data, "store"));

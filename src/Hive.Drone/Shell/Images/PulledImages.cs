@@ -51,18 +51,26 @@ internal sealed class PulledImages(string folder, IContainerRuntime runtime)
     /// <summary>The names of the images in a pod's volumes.</summary>
     public static IEnumerable<string> MountedBy(PodView pod) => pod.Desired is { } wanted ? PodSpecs.MountedImagesOf(wanted.Pod.Spec) : [];
 
-    /// <summary>The images that no pod here uses or will use. The one that was not used for the longest time comes first.</summary>
-    public async Task<List<RuntimeImage>> UnusedAsync(CancellationToken cancellation)
+    /// <summary>The ids of the images that these pods use or will use. Finished pods do not count.</summary>
+    public static async Task<HashSet<string>> FindUsedAsync(IEnumerable<PodView> pods, IImageSource runtime, CancellationToken cancellation)
     {
-        if (!Directory.Exists(folder)) return [];
-        HashSet<string> used = [.. Pods().SelectMany(IdsOf)];
-        IEnumerable<string> awaited = Pods().Where(pod => pod is { Desired: not null, Memory.Record.Stage: < PodStage.Running })
+        PodView[] unfinished = [.. pods.Where(pod => !pod.Memory.HasOnlyLogs)];
+        HashSet<string> used = [.. unfinished.SelectMany(IdsOf)];
+        IEnumerable<string> awaited = unfinished.Where(pod => pod is { Desired: not null, Memory.Record.Stage: < PodStage.Running })
             .SelectMany(pod => PodPlanner.AllContainers(pod.Desired!.Pod)).Select(container => container.Image);
-        IEnumerable<string> mounted = Pods().SelectMany(MountedBy);
+        IEnumerable<string> mounted = unfinished.SelectMany(MountedBy);
         foreach (string name in awaited.Union(mounted).Where(name => ImageReference.TryParse(name, out _)))
         {
             if (await runtime.FindImageAsync(name, cancellation) is { } image) used.Add(image.Id);
         }
+        return used;
+    }
+
+    /// <summary>The images that no pod here uses or will use. The one that was not used for the longest time comes first.</summary>
+    public async Task<List<RuntimeImage>> UnusedAsync(CancellationToken cancellation)
+    {
+        if (!Directory.Exists(folder)) return [];
+        HashSet<string> used = await FindUsedAsync(Pods(), runtime, cancellation);
         var unused = new List<RuntimeImage>();
         foreach (FileInfo file in new DirectoryInfo(folder).EnumerateFiles().OrderBy(f => f.LastWriteTimeUtc).ToArray())
         {

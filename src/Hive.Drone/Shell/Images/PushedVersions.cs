@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.IO.Pipelines;
 using Hive.Drone.Runtimes;
 using Hive.Images;
@@ -7,14 +8,19 @@ using Hive.Objects;
 namespace Hive.Drone.Shell;
 
 /// <summary>
-/// The versions of pushed images on this node. The runtime has one version under the image's name.
-/// The blobs of the others stay for an undo, and for other nodes.
+/// The versions of pushed images on this node. The runtime has at most one version under the image's
+/// name. The blobs of the others stay for an undo, and for other nodes. A version that no pod uses
+/// may have only its blobs, from which the runtime unpacks it again.
 /// </summary>
 internal sealed class PushedVersions(string folder, IContainerRuntime runtime, SharedImages shared, TimeProvider clock) : IDisposable
 {
     /// <summary>Blobs that belong to no version stay this long, because their push may still run.</summary>
     private static readonly TimeSpan LongestPush = TimeSpan.FromDays(1);
 
+    /// <summary>A version is not judged as unused this soon after its installation, because its record or workload may follow.</summary>
+    private static readonly TimeSpan FreshFor = TimeSpan.FromMinutes(10);
+
+    private readonly ConcurrentDictionary<Digest, DateTime> _installedAt = new();
     private readonly VersionFiles _versions = new(Path.Combine(folder, "versions"));
 
     /// <summary>Held while a version is imported or removed.</summary>
@@ -24,6 +30,9 @@ internal sealed class PushedVersions(string folder, IContainerRuntime runtime, S
 
     /// <summary>The pods of this node. The versions of their containers are never removed.</summary>
     public Func<IReadOnlyCollection<PodView>> Pods { get; set; } = () => [];
+
+    /// <summary>Removes spare files if the disk is short of room. It is called before a push stores anything.</summary>
+    public Func<CancellationToken, Task> MakeRoomAsync { get; set; } = _ => Task.CompletedTask;
 
     public bool IsEmpty => !Directory.Exists(folder);
 
@@ -36,6 +45,85 @@ internal sealed class PushedVersions(string folder, IContainerRuntime runtime, S
         if (known.Count == 0) return null;
         RuntimeImage? named = await runtime.FindImageAsync(image, cancellation);
         return known.Find(version => version.Id == named?.Id && (wanted is null || version.Digest == wanted));
+    }
+
+    /// <summary>Finds the version that was current last, if the runtime has no image of that name. Otherwise returns null.</summary>
+    public async Task<ImageVersion?> FindPackedAsync(string image, CancellationToken cancellation)
+    {
+        if (_versions.Of(image).MaxBy(version => version.CurrentAt) is not { } last) return null;
+        return await runtime.FindImageAsync(image, cancellation) is null ? last : null;
+    }
+
+    /// <inheritdoc cref="PulledImages.FindUsedAsync"/>
+    public Task<HashSet<string>> FindUsedAsync(CancellationToken cancellation) => PulledImages.FindUsedAsync(Pods(), runtime, cancellation);
+
+    /// <summary>The versions that were not installed just now. The one that was current longest ago comes first.</summary>
+    public IEnumerable<ImageVersion> ListSettled() =>
+        _versions.All().Where(version => !IsFresh(version)).OrderBy(version => version.CurrentAt);
+
+    /// <summary>The size of the blobs that only this version needs.</summary>
+    public long OwnBytesOf(ImageVersion version)
+    {
+        IEnumerable<ImageVersion> others = _versions.All().Where(other => (other.Record, other.Digest) != (version.Record, version.Digest));
+        return Blobs.PartsOf(version.Digest).Except(others.SelectMany(other => Blobs.PartsOf(other.Digest))).Sum(Blobs.SizeOf);
+    }
+
+    /// <summary>The unpacked versions that no pod here needs. A version that was installed last, and just now, is left out.</summary>
+    public async Task<List<RuntimeImage>> FindIdleUnpackedAsync(CancellationToken cancellation)
+    {
+        HashSet<string> used = await FindUsedAsync(cancellation);
+        ImageVersion[] all = [.. _versions.All().OrderBy(version => version.CurrentAt)];
+        if (all.LastOrDefault(IsFresh) is { } last) used.Add(last.Id);
+
+        List<RuntimeImage> idle = [];
+        foreach (string id in all.Select(version => version.Id).Except(used))
+        {
+            if (await runtime.FindImageAsync(id, cancellation) is { } image) idle.Add(image with { Id = id });
+        }
+        return idle;
+    }
+
+    /// <summary>Leaves only the blobs of the versions that no workload of the cluster needs.</summary>
+    public async Task RemoveUnpackedAsync(PushedRecords records, CancellationToken cancellation)
+    {
+        HashSet<ImageVersion> unused = [.. records.UnusedOf(ListSettled())];
+        HashSet<string> needed = [.. _versions.All().Except(unused).Select(version => version.Id)];
+        foreach (RuntimeImage image in await FindIdleUnpackedAsync(cancellation))
+        {
+            if (!needed.Contains(image.Id)) await RemoveUnpackedAsync(image.Id, cancellation);
+        }
+    }
+
+    /// <summary>Removes an image from the runtime, unless a container has it or the blobs could not give it again.</summary>
+    public async Task RemoveUnpackedAsync(string id, CancellationToken cancellation)
+    {
+        await _changing.WaitAsync(cancellation);
+        try
+        {
+            ImageVersion[] versions = [.. _versions.All().Where(version => version.Id == id)];
+            if (IsInUse(id) || versions.Length == 0 || !versions.All(version => Blobs.IsIntact(version.Digest))) return;
+            HashSet<string?> records = [.. versions.Select(version => version.Record)];
+            IEnumerable<string> namesWithoutBlobs = shared.Names().Where(name => !records.Contains(PushedImages.RecordName(name)));
+            await RemoveUnlessNamedAsync(id, namesWithoutBlobs, cancellation);
+        }
+        finally
+        {
+            _changing.Release();
+        }
+    }
+
+    /// <summary>Removes one version with its blobs, unless a pod has it.</summary>
+    public async Task RemoveAsync(ImageVersion version, CancellationToken cancellation)
+    {
+        await _changing.WaitAsync(cancellation);
+        try
+        {
+            if (!IsFresh(version)) await TryRemoveAsync(version, cancellation);
+        }
+        finally
+        {
+            _changing.Release();
+        }
     }
 
     /// <summary>Gives the image's name to a version whose blobs are here.</summary>
@@ -51,6 +139,7 @@ internal sealed class PushedVersions(string folder, IContainerRuntime runtime, S
             var version = new ImageVersion(image, digest, imported.Id, Now);
             shared.Add(image, imported.Bytes);
             _versions.Write(version);
+            _installedAt[digest] = Now;
             return version;
         }
         finally
@@ -143,22 +232,29 @@ internal sealed class PushedVersions(string folder, IContainerRuntime runtime, S
         bool hasTwin = _versions.All().Count(other => other.Id == version.Id) > 1;
         if (IsInUse(version.Id) && !hasTwin) return false;
         bool isLast = _versions.Of(version.Image).Count == 1;
-        if (isLast && await FindInstalledAsync(version.Image, null, cancellation) is not null) shared.Remove(version.Image);
+        string? named = (await runtime.FindImageAsync(version.Image, cancellation))?.Id;
+        if (isLast && (named is null || named == version.Id)) shared.Remove(version.Image);
         if (!hasTwin) await RemoveUnlessSharedAsync(version.Id, cancellation);
         _versions.Delete(version);
+        _installedAt.TryRemove(version.Digest, out _);
         foreach (Digest blob in Blobs.PartsOf(version.Digest).Except(NeededBlobs()).ToArray()) Blobs.Delete(blob);
         return true;
     }
 
     /// <summary>A runtime removes an image with all its names, and another pushed name may have the same content.</summary>
-    private async Task RemoveUnlessSharedAsync(string id, CancellationToken cancellation)
+    private Task RemoveUnlessSharedAsync(string id, CancellationToken cancellation) =>
+        RemoveUnlessNamedAsync(id, shared.Names(), cancellation);
+
+    private async Task RemoveUnlessNamedAsync(string id, IEnumerable<string> names, CancellationToken cancellation)
     {
-        foreach (string name in shared.Names())
+        foreach (string name in names)
         {
             if ((await runtime.FindImageAsync(name, cancellation))?.Id == id) return;
         }
         await runtime.RemoveImageAsync(id, cancellation);
     }
+
+    private bool IsFresh(ImageVersion version) => _installedAt.TryGetValue(version.Digest, out DateTime at) && Now - at < FreshFor;
 
     private bool IsMounted(string image) =>
         Pods().SelectMany(PulledImages.MountedBy).Select(PushedImages.RecordName).Contains(PushedImages.RecordName(image));

@@ -16,17 +16,22 @@ internal sealed class RecordedImages(PushedVersions versions, ImagePeers peers, 
     public BackgroundLoop Sweep =>
         BackgroundLoop.Every("image-sweep", SweepEvery, run => SweepAsync(run.Cancellation)) with { Deadline = SweepEvery };
 
+    public PushedVersions Versions => versions;
+
     /// <summary>Returns null if the image was not pushed with a record.</summary>
     public async Task<OrderOutcome?> EnsureAsync(Order.EnsureImage order, ImageReference image, CancellationToken cancellation)
     {
-        LinkAnswer<IReadOnlyDictionary<string, string>> records = await link.GetPushedAsync(options.NodeName, image.Name, cancellation);
-        Digest? wanted = records.Value?.Values.FirstOrDefault() is { } digest ? Digest.Parse(digest) : null;
+        LinkAnswer<PushedRecords> records = await link.GetPushedAsync(options.NodeName, image.Name, cancellation);
+        Digest? wanted = records.Value?.Digests.Values.FirstOrDefault() is { } digest ? Digest.Parse(digest) : null;
         if (records.Ok && wanted is null) return null;
         if (await versions.FindInstalledAsync(image.Name, wanted, cancellation) is { } installed)
         {
             string present = $"Container image \"{order.Reference}\" already present on machine";
             return new OrderOutcome(OrderResult.Done, Value: installed.Id, Message: present);
         }
+
+        // Without queens, a registry's image of this name must not replace a version that is no longer unpacked.
+        wanted ??= (await versions.FindPackedAsync(image.Name, cancellation))?.Digest;
         if (wanted is null) return null;
         if (!order.Pull) return OrderOutcome.Retry(ImageReasons.MustPull, "");
         try
@@ -45,15 +50,32 @@ internal sealed class RecordedImages(PushedVersions versions, ImagePeers peers, 
     public async Task<Order.StartContainer> RefreshAsync(Order.StartContainer order, CancellationToken cancellation) =>
         await versions.FindInstalledAsync(order.Container.Image, null, cancellation) is { } last ? order with { ImageId = last.Id } : order;
 
-    /// <summary>Removes the versions that no undo needs any more. It removes nothing while the records are unknown.</summary>
+    /// <summary>The versions whose blobs may go for room. There are none while the records are unknown.</summary>
+    public async Task<List<Spare>> FindUnusedAsync(CancellationToken cancellation)
+    {
+        Spare OfVersion(ImageVersion version) =>
+            new($"{version.Record}@{version.Digest}", versions.OwnBytesOf(version), stop => versions.RemoveAsync(version, stop))
+            {
+                ImageId = version.Id,
+            };
+
+        if (await ReadAllRecordsAsync(cancellation) is not { } records) return [];
+        HashSet<string> used = await versions.FindUsedAsync(cancellation);
+        return [.. records.UnusedOf(versions.ListSettled()).Where(version => !used.Contains(version.Id)).Select(OfVersion)];
+    }
+
+    /// <summary>Removes the versions that no undo needs any more, and the unpacked form of unused ones.</summary>
     private async Task SweepAsync(CancellationToken cancellation)
     {
-        if (versions.IsEmpty) return;
-        LinkAnswer<IReadOnlyDictionary<string, string>> records = await link.GetPushedAsync(options.NodeName, "", cancellation);
-        if (!records.Ok) return;
+        if (await ReadAllRecordsAsync(cancellation) is not { } records) return;
         TimeSpan kept = TimeSpan.FromSeconds(PushedImages.KeptSeconds(options.Settings()));
-        await versions.SweepAsync(records.Value!, kept, cancellation);
+        await versions.SweepAsync(records.Digests, kept, cancellation);
+        await versions.RemoveUnpackedAsync(records, cancellation);
     }
+
+    /// <summary>Returns null if this node has no pushed image, or no queen answers.</summary>
+    private async Task<PushedRecords?> ReadAllRecordsAsync(CancellationToken cancellation) =>
+        versions.IsEmpty ? null : (await link.GetPushedAsync(options.NodeName, "", cancellation)).Value;
 
     private async Task FetchAsync(string image, Digest version, CancellationToken cancellation)
     {

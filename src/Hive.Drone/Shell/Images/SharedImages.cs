@@ -9,8 +9,7 @@ namespace Hive.Drone.Shell;
 
 /// <summary>
 /// Remembers images that were loaded onto this node by <c>hive image push</c>. Other nodes may
-/// fetch only these images, and the node's status lists them. They are never removed when the disk
-/// fills up, because no registry has them. There is one file for each image.
+/// fetch only these images, and the node's status lists them. There is one file for each image.
 /// </summary>
 internal sealed class SharedImages(string folder)
 {

@@ -305,20 +305,20 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
         return answer.Ok ? Read<T>(answer) : Fail<T>(answer);
     }
 
-    public async Task<LinkAnswer<IReadOnlyDictionary<string, string>>> GetPushedAsync(
-        string node, string image, CancellationToken cancellation)
+    public async Task<LinkAnswer<PushedRecords>> GetPushedAsync(string node, string image, CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(DroneLimits.ImageRecordTimeout);
         try
         {
             ApiAnswer answer = await client.GetAsync($"/hive/v1/drones/{node}/images?name={Uri.EscapeDataString(image)}", limit.Token);
-            if (!answer.Ok || answer.Body?["digests"] is not JsonObject digests) return Fail<IReadOnlyDictionary<string, string>>(answer);
-            return LinkAnswer<IReadOnlyDictionary<string, string>>.Of(digests.ToDictionary(pair => pair.Key, pair => $"{pair.Value}"));
+            if (!answer.Ok || answer.Body?["digests"] is not JsonObject digests) return Fail<PushedRecords>(answer);
+            string[] unused = [.. (answer.Body["unused"] as JsonArray ?? []).Select(name => $"{name}")];
+            return LinkAnswer<PushedRecords>.Of(new PushedRecords(digests.ToDictionary(pair => pair.Key, pair => $"{pair.Value}"), unused));
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return LinkAnswer<IReadOnlyDictionary<string, string>>.Failed(LinkFate.Unreachable, "no queen answers");
+            return LinkAnswer<PushedRecords>.Failed(LinkFate.Unreachable, "no queen answers");
         }
     }
 

@@ -74,8 +74,8 @@ public interface IQueenLink : IStorageLink, IAsyncDisposable
 
     /// <summary>The digests that the records of pushed images have for this node, by the records' names.</summary>
     /// <param name="image">Empty for all images.</param>
-    Task<LinkAnswer<IReadOnlyDictionary<string, string>>> GetPushedAsync(string node, string image, CancellationToken cancellation) =>
-        Task.FromResult(LinkAnswer<IReadOnlyDictionary<string, string>>.Failed(LinkFate.NotFound, "these queens keep no records"));
+    Task<LinkAnswer<PushedRecords>> GetPushedAsync(string node, string image, CancellationToken cancellation) =>
+        Task.FromResult(LinkAnswer<PushedRecords>.Failed(LinkFate.NotFound, "these queens keep no records"));
 
     /// <summary>A few other nodes to which an image was pushed.</summary>
     Task<ImmutableArray<ImageSource>> FindImageAsync(string node, string image, CancellationToken cancellation) =>

@@ -1,12 +1,14 @@
 using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Usage;
+using Hive.Objects.Contracts;
 using Hive.Platform;
 
 namespace Hive.Drone.Shell;
 
-/// <summary>Counts what pods and local volumes take of a disk.</summary>
-internal sealed class DiskCensus(VolumeKeeper volumes, KnownPaths paths, UsageMeter meter)
+/// <summary>Counts what pods, local volumes and pushed images take of a disk.</summary>
+/// <param name="pushedImages">The folder of their blobs.</param>
+internal sealed class DiskCensus(VolumeKeeper volumes, KnownPaths paths, UsageMeter meter, string pushedImages)
 {
     public static (long Bytes, long Inodes) UseOf(IEnumerable<string> files, ulong device) => files
         .Where(path => DiskCalls.FactsOf(path)?.Device == device).Select(DiskCalls.UseOf)
@@ -44,14 +46,14 @@ internal sealed class DiskCensus(VolumeKeeper volumes, KnownPaths paths, UsageMe
 
         try
         {
-            foreach (PodView pod in pods.Where(pod => pod.Desired is not null))
-            {
-                Add($"pod {pod.Desired!.FullName}", UseOf(pod, disk.Device));
-            }
+            ILookup<bool, PodView> byEnd = pods.Where(pod => pod.Desired is not null).ToLookup(pod => pod.Memory.HasOnlyLogs);
+            foreach (PodView pod in byEnd[false]) Add($"pod {pod.Desired!.FullName}", UseOf(pod, disk.Device));
+            Add(DiskUsers.FinishedPods, UseOf(byEnd[true].SelectMany(FilesOf), disk.Device));
+            Add(DiskUsers.PushedImages, UseOf([pushedImages], disk.Device));
             foreach (string name in volumes.Folders.Names())
             {
                 string path = volumes.Folders.FolderOf(name);
-                Add(volumes.Holders.ClaimOf(path) is { } claim ? $"claim {claim}" : $"unused or deleted volume {name}",
+                Add(volumes.Holders.ClaimOf(path) is { } claim ? $"{DiskUsers.Claim} {claim}" : $"{DiskUsers.IdleVolume} {name}",
                     UseOf([path], disk.Device));
             }
         }

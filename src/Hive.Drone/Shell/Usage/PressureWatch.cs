@@ -10,12 +10,12 @@ using Hive.Platform.Loops;
 namespace Hive.Drone.Shell;
 
 /// <summary>
-/// Prevents shortages of memory, process ids, disk space and inodes on the node. Removes unused images,
+/// Prevents shortages of memory, process ids, disk space and inodes on the node. Removes spare files,
 /// then evicts pods one by one, if that is a <see cref="Remedy"/>. Reports shortages in the node's status.
 /// </summary>
 internal sealed class PressureWatch(
-    DroneLoop loop, UsageMeter meter, VolumeKeeper volumes, PulledImages images, KnownPaths paths, IContainerRuntime runtime,
-    DroneOptions options) : IMetricsSource
+    DroneLoop loop, UsageMeter meter, VolumeKeeper volumes, SpareFiles spareFiles, DiskCensus census, KnownPaths paths,
+    IContainerRuntime runtime, DroneOptions options) : IMetricsSource
 {
     private const string Evictions = "kubelet_evictions";
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(10);
@@ -26,14 +26,11 @@ internal sealed class PressureWatch(
     /// <summary>The pause between two counts of a disk's users.</summary>
     private static readonly TimeSpan CensusPause = TimeSpan.FromMinutes(1);
 
-    /// <summary>
-    /// Runtimes other than Docker tell an image's compressed size, and none tells its inodes. The estimates are
-    /// generous, because a needless removal costs less than a needless eviction.
-    /// </summary>
-    private const int Unpacking = 4, BytesOfInode = 4096;
+    /// <summary>No runtime tells the inodes of an image, so they are estimated.</summary>
+    private const int BytesOfInode = 4096;
 
-    private readonly DiskCensus _census = new(volumes, paths, meter);
-    private readonly AwaitedImages _awaited = new();
+    /// <summary>Held while the spare files are used.</summary>
+    private readonly SemaphoreSlim _makingRoom = new(1);
     private Task _counting = Task.CompletedTask;
     private readonly ConcurrentDictionary<string, long> _evictions = new(StringComparer.Ordinal);
     private (DesiredPod? Pod, long At) _lastEvicted;
@@ -57,8 +54,7 @@ internal sealed class PressureWatch(
         {
             await run.PauseAsync(Every);
             await paths.UpdateAsync(loop.View, cancellation);
-            _awaited.NextRound(loop.View, takesPods: Current == Pressure.None);
-            await MakeRoomAsync(cancellation);
+            await MakeRoomAsync(isRound: true, cancellation);
             Disk[] disks = Look();
             if (_counting.IsCompleted)
             {
@@ -73,6 +69,9 @@ internal sealed class PressureWatch(
             if (!await KeepLimitsAsync(running, cancellation)) await RelieveAsync(running, disks, cancellation);
         }
     }
+
+    /// <summary>Does now what the next round would do. Pushes can fill a disk between two rounds.</summary>
+    public Task MakeRoomAsync(CancellationToken cancellation) => MakeRoomAsync(isRound: false, cancellation);
 
     public void Write(MetricsText text)
     {
@@ -119,40 +118,52 @@ internal sealed class PressureWatch(
         if (full.Length == 0) return;
         string before = DiskUsers;
         DiskUsers = await Task.Run(
-            () => string.Join("; ", full.Select(disk => _census.Describe(disk.Folder, disk.Space, loop.View))), cancellation);
+            () => string.Join("; ", full.Select(disk => census.Describe(disk.Folder, disk.Space, loop.View))), cancellation);
         if (DiskUsers != before) loop.TellNodeChanged();
         await Task.Delay(CensusPause, options.Clock, cancellation);
     }
 
-    private async Task MakeRoomAsync(CancellationToken cancellation)
+    private async Task MakeRoomAsync(bool isRound, CancellationToken cancellation)
     {
-        // The folder two levels above a layer outlives the container.
-        _layers = loop.View.SelectMany(pod => pod.Observed?.Containers ?? []).Select(paths.Find)
-            .Select(found => Path.GetDirectoryName(Path.GetDirectoryName(found?.Layer))).FirstOrDefault(Directory.Exists) ?? _layers;
+        await _makingRoom.WaitAsync(cancellation);
         try
         {
-            // The sizes of images are estimates, so the disk is measured again after each removal.
-            List<RuntimeImage>? spare = null;
-            while (Measure(Directory.Exists(_layers) ? _layers : options.DataDirectory) is { } disk)
-            {
-                if (!IsFull(disk) && PressureRules.MissingImageRoom(disk.Room) <= 0) return;
-                spare ??= (await images.UnusedAsync(cancellation)).FindAll(image => !_awaited.Contains(image.Id));
-                if (spare.Count == 0 || ImagesToRemove(disk, spare).FirstOrDefault() is not { } next) return;
-                spare.RemoveAll(image => image.Id == next.Id);
-                await images.RemoveAsync(next.Id, cancellation);
-            }
+            if (isRound) spareFiles.NextRound(takesPods: Current == Pressure.None);
+            await RemoveSpareFilesAsync(cancellation);
         }
         catch (Exception failure) when (failure is RuntimeUnavailableException or IOException)
         {
             // The next round tries again. The node's conditions report a silent runtime, and a disk that cannot be written.
         }
+        finally
+        {
+            _makingRoom.Release();
+        }
     }
 
-    private IEnumerable<SpareImage> ImagesToRemove(Disk disk, List<RuntimeImage> spare)
+    private async Task RemoveSpareFilesAsync(CancellationToken cancellation)
     {
-        int factor = runtime is Runtimes.Docker.DockerRuntime ? 1 : Unpacking;
+        // The folder two levels above a layer outlives the container.
+        _layers = loop.View.SelectMany(pod => pod.Observed?.Containers ?? []).Select(paths.Find)
+            .Select(found => Path.GetDirectoryName(Path.GetDirectoryName(found?.Layer))).FirstOrDefault(Directory.Exists) ?? _layers;
+
+        // The sizes of images are estimates, so the disk is measured again after each removal.
+        List<Spare>? spare = null;
+        while (Measure(Directory.Exists(_layers) ? _layers : options.DataDirectory) is { } disk)
+        {
+            if (!IsFull(disk) && PressureRules.MissingImageRoom(disk.Room) <= 0) return;
+            spare ??= await spareFiles.ListAsync(disk.Space.Device, cancellation);
+            if (spare.Count == 0 || ChooseRemovals(disk, spare).FirstOrDefault() is not { } chosen) return;
+            Spare next = spare.First(one => one.Name == chosen.Id);
+            spare.Remove(next);
+            await spareFiles.RemoveAsync(next, cancellation);
+        }
+    }
+
+    private IEnumerable<SpareImage> ChooseRemovals(Disk disk, List<Spare> spare)
+    {
         SpareImage[] Sized(Pressure shortage) =>
-            [.. spare.Select(image => new SpareImage(image.Id, image.Bytes * factor / (shortage == Pressure.Inodes ? BytesOfInode : 1)))];
+            [.. spare.Select(one => new SpareImage(one.Name, one.Bytes / (shortage == Pressure.Inodes ? BytesOfInode : 1)))];
 
         Pressure[] shortages = [Pressure.Disk, Pressure.Inodes];
         return Remedy.Freeing(PressureRules.MissingImageRoom(disk.Room), Sized(Pressure.Disk), []).Images.Concat(shortages
@@ -167,7 +178,7 @@ internal sealed class PressureWatch(
         foreach (PodView pod in running.Where(pod => PressureRules.MayEvict(pod.Desired!)))
         {
             long OfContainer(string name) =>
-                pod.Observed?.Latest(name) is { } container ? _census.FilesOf(container).Sum(path => DiskCalls.UseOf(path).Bytes) : 0;
+                pod.Observed?.Latest(name) is { } container ? census.FilesOf(container).Sum(path => DiskCalls.UseOf(path).Bytes) : 0;
 
             DesiredPod desired = pod.Desired!;
             var exceeded = StorageLimits.Exceeded(desired.Pod, volume => volumes.DiskUse(desired, volume), OfContainer);
@@ -216,8 +227,8 @@ internal sealed class PressureWatch(
     {
         Pressure.Memory => UsageOf(pod)?.Bytes ?? 0,
         Pressure.ProcessIds => ThreadsOf(UsageOf(pod)),
-        Pressure.Inodes => _census.UseOf(pod, disk.Space.Device).Inodes,
-        _ => _census.UseOf(pod, disk.Space.Device).Bytes,
+        Pressure.Inodes => census.UseOf(pod, disk.Space.Device).Inodes,
+        _ => census.UseOf(pod, disk.Space.Device).Bytes,
     };
 
     private PodUsage? UsageOf(PodView pod) => meter.Figures?.Pods.FirstOrDefault(measured => measured.Uid == pod.Uid);

@@ -7,6 +7,7 @@ using Hive.Images.Pushed;
 using Hive.Images.Store;
 using Hive.Objects;
 using Hive.TestKit;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace Hive.Drone.Tests.Runtimes.Isolated;
@@ -16,13 +17,14 @@ public sealed class PushedVersionsTests : IAsyncLifetime, IDisposable
     private const string Image = "shop:prod";
     private static readonly byte[] Base = TestLayers.Of([TestLayers.File("base", "shared by all versions")]);
     private readonly StoreFolder _folder = new();
+    private readonly FakeTimeProvider _clock = new(DateTimeOffset.UtcNow) { AutoAdvanceAmount = TimeSpan.FromSeconds(1) };
     private ProcessRuntime _runtime = null!;
     private PushedVersions _versions = null!;
 
     public async Task InitializeAsync()
     {
         _runtime = await ProcessRuntime.OpenAsync(PathOf("process"), Path.GetFileName(_folder.Folder), "boot", default);
-        _versions = new PushedVersions(PathOf("pushed"), _runtime, new SharedImages(PathOf("shared")), TimeProvider.System);
+        _versions = new PushedVersions(PathOf("pushed"), _runtime, new SharedImages(PathOf("shared")), _clock);
     }
 
     public async Task DisposeAsync() => await _runtime.DisposeAsync();
@@ -46,6 +48,47 @@ public sealed class PushedVersionsTests : IAsyncLifetime, IDisposable
         Assert.Equal(_versions.Blobs.PartsOf(second).Count(), Directory.GetFiles(PathOf("pushed/blobs")).Length);
         Assert.Empty(_versions.Blobs.Reserve(second));
         Assert.NotNull(await _versions.FindInstalledAsync(Image, second, default));
+    }
+
+    [Theory]
+    [InlineData(false, 60, true)]
+    [InlineData(true, 1, true)]
+    [InlineData(true, 60, false)]
+    public async Task Unused_tag_keeps_only_its_blobs_and_can_be_installed_again(bool isUnused, int minutes, bool staysUnpacked)
+    {
+        Digest version = await PushAsync("1");
+        string record = PushedImages.RecordName(Image)!;
+        var records = new PushedRecords(new Dictionary<string, string> { [record] = $"{version}" }, isUnused ? [record] : []);
+        _clock.Advance(TimeSpan.FromMinutes(minutes));
+
+        await _versions.RemoveUnpackedAsync(records, default);
+
+        Assert.Equal(staysUnpacked, await _runtime.FindImageAsync(Image, default) is not null);
+        Assert.Equal(staysUnpacked ? null : version, (await _versions.FindPackedAsync(Image, default))?.Digest);
+        Assert.Equal(version, (await _versions.InstallAsync(Image, version, default)).Digest);
+    }
+
+    [Fact]
+    public async Task Version_with_a_damaged_blob_stays_unpacked()
+    {
+        Digest version = await PushAsync("1");
+        await File.WriteAllTextAsync(PathOf($"pushed/blobs/{Digest.Of(Base).Hex}"), "damaged");
+
+        await _versions.RemoveUnpackedAsync((await _runtime.FindImageAsync(Image, default))!.Id, default);
+
+        Assert.NotNull(await _versions.FindInstalledAsync(Image, version, default));
+    }
+
+    [Fact]
+    public async Task Only_a_replaced_version_of_a_needed_tag_may_go_for_room()
+    {
+        Digest first = await PushAsync("1"), second = await PushAsync("2");
+        _clock.Advance(TimeSpan.FromHours(1));
+        var records = new PushedRecords(new Dictionary<string, string> { [PushedImages.RecordName(Image)!] = $"{second}" }, []);
+        var forgotten = new PushedRecords(new Dictionary<string, string>(), []);
+
+        Assert.Equal([first], records.UnusedOf(_versions.ListSettled()).Select(version => version.Digest));
+        Assert.Empty(forgotten.UnusedOf(_versions.ListSettled()));
     }
 
     [Fact]

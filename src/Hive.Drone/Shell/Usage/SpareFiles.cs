@@ -1,0 +1,82 @@
+using Hive.Drone.Pods;
+using Hive.Drone.Runtimes;
+
+namespace Hive.Drone.Shell;
+
+/// <summary>Files that no running pod needs.</summary>
+/// <param name="Name">Differs from the names of all other spare files.</param>
+/// <param name="Bytes">An estimate of what the removal frees.</param>
+internal sealed record Spare(string Name, long Bytes, Func<CancellationToken, Task> RemoveAsync)
+{
+    /// <summary>The runtime's id of the image. The containers of finished pods may still have it.</summary>
+    public string? ImageId { get; init; }
+}
+
+/// <summary>Lists what a disk that is short of room can give up without harm to a running pod. Not thread-safe.</summary>
+internal sealed class SpareFiles(
+    DroneLoop loop, PulledImages pulled, RecordedImages pushed, DiskCensus census, IContainerRuntime runtime, TimeProvider clock)
+{
+    /// <summary>
+    /// Runtimes other than Docker tell an image's compressed size. The estimate is generous, because a
+    /// needless removal costs less than a needless eviction.
+    /// </summary>
+    private const int Unpacking = 4;
+
+    private const string LogsRemoved = "The node was low on disk space, and has removed the containers and logs of this finished pod.";
+    private static readonly TimeSpan RemovalTimeout = TimeSpan.FromSeconds(10), RemovalPoll = TimeSpan.FromMilliseconds(50);
+
+    private readonly AwaitedImages _awaited = new();
+
+    /// <summary>The files of a finished pod no longer change, so each is measured once.</summary>
+    private Dictionary<PodUid, long> _finishedBytes = [];
+
+    /// <inheritdoc cref="AwaitedImages.NextRound"/>
+    public void NextRound(bool takesPods) => _awaited.NextRound(loop.View.Where(pod => !pod.Memory.HasOnlyLogs), takesPods);
+
+    /// <summary>What can be made again comes first, and among equals the oldest.</summary>
+    public async Task<List<Spare>> ListAsync(ulong device, CancellationToken cancellation)
+    {
+        int factor = runtime is Runtimes.Docker.DockerRuntime ? 1 : Unpacking;
+        Spare OfImage(RuntimeImage image, Func<string, CancellationToken, Task> remove) =>
+            new(image.Id, image.Bytes * factor, stop => remove(image.Id, stop)) { ImageId = image.Id };
+
+        List<Spare> spare = [];
+        foreach (RuntimeImage image in await pulled.UnusedAsync(cancellation)) spare.Add(OfImage(image, pulled.RemoveAsync));
+        foreach (RuntimeImage image in await pushed.Versions.FindIdleUnpackedAsync(cancellation))
+        {
+            spare.Add(OfImage(image, pushed.Versions.RemoveUnpackedAsync));
+        }
+        spare.AddRange(await pushed.FindUnusedAsync(cancellation));
+        spare.AddRange(ListFinishedPods(device));
+        return [.. spare.Where(one => one.ImageId is null || !_awaited.Contains(one.ImageId)).DistinctBy(one => one.Name)];
+    }
+
+    public async Task RemoveAsync(Spare spare, CancellationToken cancellation)
+    {
+        if (spare.ImageId is { } image) await RemoveContainersAsync(pod => PulledImages.IdsOf(pod).Contains(image), cancellation);
+        await spare.RemoveAsync(cancellation);
+    }
+
+    private static bool KeepsContainers(PodView pod) =>
+        pod is { Desired: not null, Memory.HasOnlyLogs: true, Observed.Containers.IsEmpty: false };
+
+    private Spare[] ListFinishedPods(ulong device)
+    {
+        long Measure(PodView pod) => _finishedBytes.TryGetValue(pod.Uid, out long known) ? known : census.UseOf(pod, device).Bytes;
+        Spare OfPod(PodUid uid) => new(uid.Value, _finishedBytes[uid], stop => RemoveContainersAsync(pod => pod.Uid == uid, stop));
+
+        PodView[] finished = [.. loop.View.Where(KeepsContainers)];
+        _finishedBytes = finished.ToDictionary(pod => pod.Uid, Measure);
+        return [.. finished.OrderBy(pod => pod.Observed!.Containers.Max(one => one.FinishedAt?.Ticks)).Select(pod => OfPod(pod.Uid))];
+    }
+
+    /// <summary>Waits for the removal, because the caller measures the disk next.</summary>
+    private async Task RemoveContainersAsync(Func<PodView, bool> isChosen, CancellationToken cancellation)
+    {
+        IEnumerable<PodView> Left() => loop.View.Where(KeepsContainers).Where(isChosen);
+
+        foreach (PodView pod in Left().Where(pod => !pod.Memory.MustFreeSpace)) await loop.EvictAsync(pod.Uid, LogsRemoved, cancellation);
+        long began = clock.GetTimestamp();
+        while (Left().Any() && clock.GetElapsedTime(began) < RemovalTimeout) await Task.Delay(RemovalPoll, clock, cancellation);
+    }
+}
