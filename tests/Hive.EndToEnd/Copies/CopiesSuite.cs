@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Hive.EndToEnd.Holdings;
 using Hive.EndToEnd.Outages.Suite;
 using Hive.EndToEnd.Shop;
 using Hive.EndToEnd.Suites;
@@ -61,6 +62,8 @@ internal sealed class CopiesSuite() : SeededSuite("copies", "backups of database
             await ((CopyStep)round.Moves.Single().Step).RunAsync(Run);
             return [];
         }
+
+        public override Task TakeCensusAsync() => Census.MustBeCleanAsync(_rack, context.Cancellation);
 
         public override async ValueTask DisposeAsync()
         {

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Hive.EndToEnd.Holdings;
 using Hive.EndToEnd.Suites;
 using Hive.TestKit.Racks;
 
@@ -33,20 +34,23 @@ internal sealed class NeighbourSuite() : SeededSuite("neighbours", "seeded objec
     public override string? FindConflict(Round round) =>
         round.Moves.All(move => move.Step == Objects) ? null : $"only the seeds of {Objects.Name} overlap";
 
-    public override TestBed CreateBed(BedContext context) => new Bed(TimeSpan.FromSeconds(context.Call.Get(Patience) ?? 30));
+    public override TestBed CreateBed(BedContext context) =>
+        new Bed(TimeSpan.FromSeconds(context.Call.Get(Patience) ?? 30), context.Cancellation);
 
     private sealed record AlertStep() : Step("alert");
 
     /// <summary>One machine with both address families.</summary>
-    private sealed class Bed(TimeSpan patience) : TestBed
+    private sealed class Bed(TimeSpan patience, CancellationToken cancellation) : TestBed
     {
         private Site? _site;
+        private SiteCluster _cluster = null!;
         private NeighbourRun? _run;
 
         public override async Task StartAsync()
         {
             _site = await Site.StartAsync(isDualStack: true, machines: 1);
-            _run = NeighbourRun.On(_site, await _site.StartClusterAsync(Site.Address(1)), patience);
+            _cluster = await _site.StartClusterAsync(Site.Address(1));
+            _run = NeighbourRun.On(_site, _cluster, patience);
             await _run.StartAsync();
         }
 
@@ -56,6 +60,8 @@ internal sealed class NeighbourSuite() : SeededSuite("neighbours", "seeded objec
             await (round.Moves[0].Step is NeighbourStep step ? step.RunAsync(_run!, seeds) : _run!.CheckAlertAsync());
             return [];
         }
+
+        public override Task TakeCensusAsync() => Census.MustBeCleanAsync(_cluster.Client, NodeHoldings.Of(_cluster), cancellation);
 
         public override async ValueTask DisposeAsync()
         {

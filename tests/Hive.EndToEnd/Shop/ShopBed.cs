@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Hive.EndToEnd.Failovers;
+using Hive.EndToEnd.Holdings;
 using Hive.EndToEnd.Shop.Steps;
 using Hive.EndToEnd.Suites;
 using Hive.TestKit.Racks;
@@ -43,6 +44,8 @@ internal abstract class ShopBed(BedContext context, RackOptions options) : TestB
         Certificate = await Owner.OpenShopAsync();
         Visitor = new Visitor(Rack.Site, Address, Certificate, VisitorPatience);
     }
+
+    public override Task TakeCensusAsync() => Census.MustBeCleanAsync(Rack, context.Cancellation);
 
     public override async Task DescribeAsync()
     {

@@ -172,6 +172,8 @@ public sealed class ShrinkingTests
             return Task.FromResult<Shortfall[]>([.. creaks.Select(move => new Shortfall(move, "the plank creaks"))]);
         }
 
+        public override Task TakeCensusAsync() => Task.CompletedTask;
+
         public override ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
         private static void Refuse(string reason) => throw new InvalidOperationException(reason);

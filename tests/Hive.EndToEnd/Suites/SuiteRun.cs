@@ -137,6 +137,7 @@ internal sealed class SuiteRun(SuiteCall call, string logs, Action<string> say, 
             }
             while (!rounds.Current.Moves.Any(move => move.Step.UsesUpCluster) && rounds.MoveNext());
             await bed.FinishAsync();
+            await bed.TakeCensusAsync();
             return ([.. played], null);
         }
         catch (Exception failure) when (failure is not UnmetNeedException && !cancellation.IsCancellationRequested)

@@ -17,6 +17,9 @@ internal abstract class TestBed : IAsyncDisposable
     /// <summary>Makes the checks that follow the last round.</summary>
     public virtual Task FinishAsync() => Task.CompletedTask;
 
+    /// <summary>Fails if a node holds something for a pod that has finished or is gone. It follows the last round.</summary>
+    public abstract Task TakeCensusAsync();
+
     /// <summary>Shows the cluster's state after a round has failed.</summary>
     public virtual Task DescribeAsync() => Task.CompletedTask;
 

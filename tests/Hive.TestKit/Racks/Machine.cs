@@ -53,7 +53,12 @@ public sealed class Machine : IAsyncDisposable
     public string Changes => Path.Combine(QueenDisk, "upper");
 
     /// <summary>The root folder of the running machine, as this process sees it.</summary>
-    public string Root => $"/proc/{File.ReadAllText(Path.Combine(_folder, "init")).Trim()}/root";
+    public string Root => $"/proc/{FirstProcess}/root";
+
+    /// <summary>The id of the running machine's first process, as this process sees it.</summary>
+    public int FirstProcess => int.Parse(File.ReadAllText(Path.Combine(_folder, "init")), CultureInfo.InvariantCulture);
+
+    public bool IsOn => _boot is not null;
 
     private string Images => Path.Combine(_folder, "images");
 
@@ -142,6 +147,16 @@ public sealed class Machine : IAsyncDisposable
         if (_boot is null) return new ToolResult(1, "", $"machine {Number} is off");
         string first = (await File.ReadAllTextAsync(Path.Combine(_folder, "init"))).Trim();
         return await Tool.RunAsync("nsenter", ["--all", "--target", first, .. command], timeout: timeout);
+    }
+
+    /// <summary>Sets how far the wall clock of the queen and the drone is ahead.</summary>
+    public void SetClock(TimeSpan ahead) => _clock.Set(ahead);
+
+    /// <summary>Runs a program on the machine, with the clock of its queen and its drone.</summary>
+    public Task<ToolResult> RunWithClockAsync(string program, params string[] arguments)
+    {
+        (string wrapper, string[] wrapped) = _clock.Wrap(program, arguments);
+        return RunAsync([wrapper, .. wrapped], Tool.Timeout);
     }
 
     /// <summary>The services that have ended by themselves since the last call.</summary>

@@ -20,6 +20,9 @@ public sealed record RackOptions(Runtime Runtime, string Program, string Logs, p
 
     /// <summary>The same for each queen's disk. On a machine with systemd, that one has the root folder.</summary>
     public int? QueenMebibytes { get; init; }
+
+    /// <summary>A limit of memory that the queen and the drone of each machine share.</summary>
+    public int? MemberMemoryMebibytes { get; init; }
 }
 
 /// <summary>A cluster of three machines on a <see cref="Site"/>, each with a queen and a drone. Needs root.</summary>
@@ -85,6 +88,7 @@ public sealed partial class Rack(RackOptions options, Action<string> say) : IAsy
         (await Tool.RunAsync("cp", ["-a", FirstFiles + "/.", founder.Disk])).Must();
         founder.Install(Machine.Queen, Service(Machine.Queen, founder.Number, founder.Disk));
         founder.Install(Machine.Drone, Service(Machine.Drone, founder.Number, founder.Disk));
+        Engines.Install(founder, options.Runtime);
         await founder.SufferAsync(Trouble.DroneKilled, async () =>
         {
             await founder.StartAsync();
@@ -172,9 +176,14 @@ public sealed partial class Rack(RackOptions options, Action<string> say) : IAsy
     }
 
     /// <summary>The Kubernetes API with fail-over, from the site's client.</summary>
-    public KubernetesClient Connect() => new(new QueenPool(
-        [.. _machines.Select(machine => new Uri($"https://{Site.Address(machine.Number)}:{ApiPort}"))],
-        Probe.Handler(Path.Combine(FirstFiles, "pki", "admin"), Site.Place(Site.Client))));
+    public KubernetesClient Connect()
+    {
+        // Installed machines have made their own certificates.
+        IEnumerable<string> folders = _machines.Select(machine => machine.Disk).Prepend(FirstFiles);
+        string admin = folders.Select(folder => Path.Combine(folder, "pki", "admin")).First(path => File.Exists(path + ".crt"));
+        Uri[] queens = [.. _machines.Select(machine => new Uri($"https://{Site.Address(machine.Number)}:{ApiPort}"))];
+        return new KubernetesClient(new QueenPool([.. queens], Probe.Handler(admin, Site.Place(Site.Client))));
+    }
 
     public Task<ToolResult> HiveAsync(params string[] arguments) => HiveAsync(arguments, CommandLimit);
 
@@ -232,8 +241,11 @@ public sealed partial class Rack(RackOptions options, Action<string> say) : IAsy
         Engines.Install(machine, options.Runtime);
     }
 
-    private string[] Service(string service, int number, string disk) =>
-        [options.Program, service, "--cluster", Path.Combine(disk, "cluster.json"), "--name", $"{service}-{number}"];
+    private string[] Service(string service, int number, string disk)
+    {
+        string[] limit = options.MemberMemoryMebibytes is { } size ? [Path.Combine(Files, "limit-memory"), $"{size}M"] : [];
+        return [.. limit, options.Program, service, "--cluster", Path.Combine(disk, "cluster.json"), "--name", $"{service}-{number}"];
+    }
 
     /// <summary>The cluster file as its user writes it.</summary>
     public JsonObject Describe() => Describe([.. Enumerable.Range(1, Size)]);

@@ -20,6 +20,8 @@ public sealed class Site : IAsyncDisposable
     private bool _isTestConnected;
 
     /// <summary>True if the pods and Services of its clusters also have IPv6 addresses.</summary>
+    public IReadOnlyList<SiteCluster> Clusters => _clusters;
+
     public bool IsDualStack { get; private init; }
 
     /// <summary>False if machines, pods and Services have only IPv6 addresses.</summary>

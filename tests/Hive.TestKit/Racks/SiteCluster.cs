@@ -74,6 +74,8 @@ public sealed class SiteCluster(Site site, SiteClusterOptions options) : IAsyncD
         }
     }
 
+    public int Machines => options.Addresses.Length;
+
     public static string Drone(int machine) => $"drone-{machine}";
 
     public async Task StartAsync()

@@ -25,6 +25,8 @@ public sealed class Rounds(RackOptions options, Action<string> say) : IAsyncDisp
     /// <summary>Null unless the last round had one <see cref="MachineFault"/>, and came to its end.</summary>
     public Cost? LastCost { get; private set; }
 
+    public Rack Rack => _rack;
+
     private Application Application => _application!;
 
     /// <summary>Starts the cluster first, if this is its first round.</summary>

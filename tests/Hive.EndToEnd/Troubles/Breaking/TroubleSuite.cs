@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Hive.EndToEnd.Holdings;
 using Hive.EndToEnd.Suites;
 using Hive.TestKit.Racks;
 
@@ -90,6 +91,9 @@ internal sealed class TroubleSuite() : SeededSuite("troubles", "seeded changes b
             Trial[] trials = await Trials.RunAsync(_cluster, seeds, atOnce, pace, context.Say, context.Cancellation);
             return [.. Judge(trials, pace, context.Say).Select(trial => new Shortfall(new Move(step, trial.Seed), $"{trial}"))];
         }
+
+        public override Task TakeCensusAsync() =>
+            Census.MustBeCleanAsync(_cluster.Client, NodeHoldings.Of(_site!.Clusters.Single()), context.Cancellation);
 
         public override ValueTask DisposeAsync() => _site?.DisposeAsync() ?? ValueTask.CompletedTask;
     }

@@ -1,0 +1,29 @@
+using System.Globalization;
+
+namespace Hive.EndToEnd.Holdings;
+
+/// <summary>A process of a machine, as its <c>/proc</c> shows it.</summary>
+internal sealed record MachineProcess(string Folder, string[] Command, IReadOnlyDictionary<string, string> Status)
+{
+    public bool IsZombie => Status["State"].StartsWith('Z');
+
+    /// <summary>The memory that the kernel cannot drop, in bytes.</summary>
+    public long AnonymousBytes => long.Parse(Status.GetValueOrDefault("RssAnon", "0").Split(' ')[0], CultureInfo.InvariantCulture) << 10;
+
+    public int OpenFiles => Directory.GetFileSystemEntries(Path.Combine(Folder, "fd")).Length;
+
+    /// <summary>True for Hive's queen or drone of this kind.</summary>
+    public bool Is(string member) => Command is [_, var kind, "--cluster", ..] && kind == member;
+
+    public static IEnumerable<MachineProcess> ListIn(string proc)
+    {
+        foreach (string folder in Directory.GetDirectories(proc).Where(folder => Path.GetFileName(folder).All(char.IsAsciiDigit)))
+        {
+            string[] command = string.Concat(NodeHoldings.ReadLines(Path.Combine(folder, "cmdline"))).Split('\0');
+            Dictionary<string, string> status = NodeHoldings.ReadLines(Path.Combine(folder, "status"))
+                .Select(line => line.Split(':', 2, StringSplitOptions.TrimEntries))
+                .ToDictionary(pair => pair[0], pair => pair[^1]);
+            if (status.Count > 0) yield return new MachineProcess(folder, command, status);
+        }
+    }
+}
