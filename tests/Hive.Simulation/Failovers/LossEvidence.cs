@@ -41,6 +41,12 @@ internal sealed class LossEvidence(PodsWorld world)
         _queensForgotAt = _queensRestoredAt;
     }
 
+    /// <summary>A disk that went back stays so in another machine.</summary>
+    public void NoteMovedDisk(SimDrone from, SimDrone to)
+    {
+        if (_restoredAt.TryGetValue(from, out TimeSpan restored)) _restoredAt[to] = restored;
+    }
+
     public void NoteLostDisk(SimDrone drone) => _lostDataAt[drone] = Now;
 
     public void NoteRestoreOfQueens(bool isAnnounced)
