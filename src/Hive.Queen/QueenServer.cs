@@ -59,7 +59,6 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         _snapshots = new SnapshotTask(storage.Snapshots, options, Report, Fail, _stopping.Token);
         _peers = new PeerNetwork(options, Metrics.Peers, storage.Snapshots, FileOf, Report, Add, TakeTurns) { Serve = ChangeHereAsync };
         _comparison = new StateComparison(options, storage.Store, MembershipToCompare, _peers.SendDigest, Condemn, TimeProvider.System);
-        _peers.Settled = () => _loop!.View.Settled;
         _peers.Epoch = () => _loop?.View.Epoch ?? default;
         _peers.TakeDigest = _comparison.Take;
         _space = new SpaceGuard(options, storage.Store, () => _members.Of(_loop!.View.Membership), () => _callers.Count,

@@ -36,6 +36,36 @@ public class SnapshotTests
         Assert.Equal(Enumerable.Range(0, bytes).Select(i => (byte)i), content);
     }
 
+    [Theory]
+    [InlineData(false, 10UL)]
+    [InlineData(true, 20UL)]
+    public void Start_loads_a_received_snapshot_only_if_it_was_published(bool isPublished, ulong loaded)
+    {
+        var disk = new MemoryDisk();
+        Write(disk, 10, bytes: 1);
+        using SnapshotWriter writer = Files(disk).Begin(new LogPosition(new LogIndex(20), new Term(1)), "head"u8)!;
+        UnpublishedSnapshot received = writer.Complete()!;
+
+        if (isPublished) received.Publish();
+
+        Assert.Equal(loaded, Files(disk.AfterPowerCut()).FindNewest([])!.Position.Index.Value);
+    }
+
+    [Theory]
+    [InlineData(20UL, 1)]
+    [InlineData(21UL, 0)]
+    public void Refused_snapshot_goes_when_the_state_has_passed_it(ulong applied, int filesLeft)
+    {
+        var disk = new MemoryDisk();
+        SnapshotFiles files = Files(disk);
+        using SnapshotWriter writer = files.Begin(new LogPosition(new LogIndex(20), new Term(1)), "head"u8)!;
+        writer.Complete();
+
+        files.DeleteRefused(new LogIndex(applied));
+
+        Assert.Equal(filesLeft, disk.Files.Count());
+    }
+
     [Fact]
     public void Unsynced_part_of_a_snapshot_is_limited()
     {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 
 namespace Hive.Journal;
@@ -15,6 +16,7 @@ public sealed class SnapshotFiles(IDisk disk, JournalIdentity identity, JournalL
     private const string Directory = "snapshots";
     private const string Extension = ".snap";
     private const string Unfinished = ".part";
+    private readonly ConcurrentDictionary<string, UnpublishedSnapshot> _unpublished = new(StringComparer.Ordinal);
     private long _unfinishedNumber;
 
     /// <summary>A file that holds no state (<see cref="FolderLevel"/>).</summary>
@@ -96,21 +98,42 @@ public sealed class SnapshotFiles(IDisk disk, JournalIdentity identity, JournalL
         disk.SyncDirectory(Directory);
     }
 
+    /// <summary>Deletes the received snapshots that the member's state has passed. Consensus no longer accepts them.</summary>
+    public void DeleteRefused(LogIndex applied)
+    {
+        foreach (string path in _unpublished.Keys.Order(StringComparer.Ordinal))
+        {
+            if (_unpublished.TryGetValue(path, out UnpublishedSnapshot? one) && one.Part.Position.Index < applied) Discard(one);
+        }
+    }
+
     internal void Discard(string part) => disk.Delete(part);
 
-    /// <summary>Gives a complete file its final name, durably.</summary>
-    internal string Publish(IDiskFile file, string part, LogPosition position)
+    internal void Discard(UnpublishedSnapshot snapshot)
+    {
+        if (_unpublished.TryRemove(snapshot.Part.Path, out _)) disk.Delete(snapshot.Part.Path);
+    }
+
+    internal UnpublishedSnapshot Sync(IDiskFile file, SnapshotInfo part)
     {
         faults.Reach(FaultPoint.BeforeSnapshotSync);
         file.SyncData();
         file.Dispose();
+        return _unpublished[part.Path] = new UnpublishedSnapshot(this, part);
+    }
+
+    internal SnapshotInfo Publish(UnpublishedSnapshot snapshot)
+    {
+        SnapshotInfo part = snapshot.Part;
+        bool isThere = _unpublished.TryRemove(part.Path, out _);
+        Invariant.Check(isThere, $"{part.Path} was published or discarded before");
         faults.Reach(FaultPoint.BeforeSnapshotRename);
-        string path = $"{Directory}/{Name(position)}{Extension}";
-        disk.Rename(part, path);
+        string path = $"{Directory}/{Name(part.Position)}{Extension}";
+        disk.Rename(part.Path, path);
         faults.Reach(FaultPoint.BeforeSnapshotDirectorySync);
         disk.SyncDirectory(Directory);
         faults.Reach(FaultPoint.AfterSnapshotDurable);
-        return path;
+        return part with { Path = path };
     }
 
     private static bool IsSnapshot(string name) => name.EndsWith(Extension, StringComparison.Ordinal) && $"{Directory}/{name}" != Fence;

@@ -5,7 +5,7 @@ namespace Hive.Journal;
 /// <summary>
 /// Writes one snapshot in chunks of bounded size while the member continues to run. Not
 /// thread-safe. The snapshot exists only after <see cref="Finish"/>. If the writer is disposed
-/// before, it removes the file.
+/// before that or <see cref="Complete"/>, it removes the file.
 /// </summary>
 public sealed class SnapshotWriter : IDisposable
 {
@@ -58,15 +58,17 @@ public sealed class SnapshotWriter : IDisposable
     }
 
     /// <summary>Makes the snapshot durable under its final name. Null if there was no space.</summary>
-    public SnapshotInfo? Finish()
+    public SnapshotInfo? Finish() => Complete()?.Publish();
+
+    /// <summary>Syncs the file under a name that no start reads. Null if there was no space.</summary>
+    public UnpublishedSnapshot? Complete()
     {
         byte[] end = new byte[SnapshotChunk.HeaderBytes + sizeof(long)];
         BinaryPrimitives.WriteInt64LittleEndian(end.AsSpan(SnapshotChunk.HeaderBytes), _dataBytes);
         Put(end, SnapshotChunk.End);
         if (_full) return null;
         _finished = true;
-        string path = _files.Publish(_file, _part, _position);
-        return new SnapshotInfo(_position, _header, path);
+        return _files.Sync(_file, new SnapshotInfo(_position, _header, _part));
     }
 
     public void Dispose()

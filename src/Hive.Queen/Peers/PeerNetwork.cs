@@ -182,9 +182,6 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
     /// </summary>
     public Action<MemberId, StateDigest> TakeDigest { get; set; } = (_, _) => { };
 
-    /// <inheritdoc cref="RaftNode.Settled"/>
-    public Func<SettledEntry> Settled { get; set; } = () => default;
-
     /// <inheritdoc cref="RaftNode.Epoch"/>
     public Func<ClusterEpoch> Epoch { get; set; } = () => default;
 
@@ -413,13 +410,12 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
         {
             if (_install is null) throw new PeerProtocolException("the end of a snapshot that did not start");
             InstallSnapshot install = _install;
-            // The next start would load a finished file in place of the writes that it lacks. Raft refuses this message.
-            bool contradicts = install.Snapshot.Replaces(_network.Settled());
-            SnapshotInfo? file = contradicts ? null : _writer?.Finish();
+            UnpublishedSnapshot? file = _writer?.Complete();
             _writer?.Dispose();
             (_writer, _install) = (null, null);
-            if (file is not null) _network._received.TryAdd(file.Position, new ReceivedSnapshot(file, install.Snapshot));
-            else if (!contradicts) return;
+            if (file is null) return;
+            var received = new ReceivedSnapshot(file, install.Snapshot);
+            if (!_network._received.TryAdd(new LogPosition(install.Snapshot.Index, install.Snapshot.Term), received)) received.Dispose();
             _network._arrived(new QueenInput.Message(install, _origin));
         }
     }

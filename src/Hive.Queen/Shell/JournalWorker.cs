@@ -19,7 +19,7 @@ internal sealed class JournalWorker(
 {
     /// <summary>Data that one round of the core needs on the disk.</summary>
     /// <param name="Ready">Null if there is only a compaction.</param>
-    /// <param name="Received">The file of <see cref="Ready.Snapshot"/>, which is already durable.</param>
+    /// <param name="Received">The file of <see cref="Ready.Snapshot"/>.</param>
     /// <param name="Repaired">True if damage has been repaired.</param>
     public sealed record Order(Ready? Ready, ReceivedSnapshot? Received, LogPosition? Compact, bool Repaired);
 
@@ -134,6 +134,7 @@ internal sealed class JournalWorker(
         if (order.Compact is { } start) _batch.Compact(start);
         if (order.Repaired) _batch.MarkRepaired();
         if (order.Ready is not { } ready) return;
+        order.Received?.Publish();
         if (ready.Snapshot is { } snapshot) _batch.Reset(new LogPosition(snapshot.Index, snapshot.Term));
         foreach (Entry entry in ready.Entries)
         {
@@ -181,14 +182,24 @@ internal sealed class JournalWorker(
     }
 }
 
-/// <summary>A snapshot from the leader, durable under its final name.</summary>
-internal sealed record ReceivedSnapshot(SnapshotInfo File, SnapshotMetadata Metadata) : IDisposable
+/// <summary>A snapshot from the leader. The journal's thread publishes it before the journal names it.</summary>
+internal sealed record ReceivedSnapshot(UnpublishedSnapshot Part, SnapshotMetadata Metadata) : IDisposable
 {
+    private SnapshotInfo? _file;
+
+    public SnapshotInfo File => _file ?? throw Invariant.Fail("the snapshot is not published yet");
+
     /// <summary>
     /// Set once the journal states that the log begins after the snapshot. Only then may the state
     /// be replaced.
     /// </summary>
     public ManualResetEventSlim LogReplaced { get; } = new();
 
-    public void Dispose() => LogReplaced.Dispose();
+    public void Publish() => _file = Part.Publish();
+
+    public void Dispose()
+    {
+        Part.Discard();
+        LogReplaced.Dispose();
+    }
 }

@@ -13,7 +13,7 @@ namespace Hive.Queen.Shell;
 internal sealed record LoopView(
     MemberId Leader, Term Term, RaftRole Role, LogIndex Committed, Stamp Now, Raft.Membership Membership,
     ElectionCounts Elections, long LeaseReads, FormatLevel Level, RebuildProgress? Rebuild, MoveReport Moves,
-    long Turns = 0, TimeSpan SlowWrite = default, SettledEntry Settled = default)
+    long Turns = 0, TimeSpan SlowWrite = default)
 {
     public ClusterEpoch Epoch { get; init; }
 
@@ -275,8 +275,7 @@ internal sealed class LoopWorker(
         RaftNode raft = core.Raft;
         Volatile.Write(ref _view, new LoopView(raft.Leader, raft.Term, raft.Role, raft.CommitIndex, raft.Now, raft.Membership, _elections
             with
-        { TimeoutTicks = core.ElectionTicks }, raft.LeaseReads, core.Level, _rebuild.Progress, core.Moves, core.Turns, core.SlowWrite,
-            raft.Settled)
+        { TimeoutTicks = core.ElectionTicks }, raft.LeaseReads, core.Level, _rebuild.Progress, core.Moves, core.Turns, core.SlowWrite)
         {
             Epoch = raft.Epoch,
             RefusedPeers = raft.RefusedPeers,

@@ -49,6 +49,7 @@ internal sealed class SnapshotTask(
         SnapshotInfo? finished = writer.Finish();
         if (finished is null) return Full();
         snapshots.DeleteOld(finished.Position);
+        snapshots.DeleteRefused(finished.Position.Index);
         options.Log(QueenLogLevel.Information, $"took a snapshot at {metadata.Index}");
         return finished;
     }

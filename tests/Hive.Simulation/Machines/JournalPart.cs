@@ -103,6 +103,7 @@ internal sealed class JournalPart(SimMember member, QueenStorage storage)
         if (order.Compact is { } start) _batch.Compact(start);
         if (order.Repaired) _batch.MarkRepaired();
         if (order.Ready is not { } ready) return;
+        order.Received?.Publish();
         if (ready.Snapshot is { } snapshot) _batch.Reset(new LogPosition(snapshot.Index, snapshot.Term));
         foreach (var entry in ready.Entries)
             _batch.Append(new JournalEntry(entry.Index, entry.Term, (byte)entry.Kind, entry.Stamp, entry.Payload));

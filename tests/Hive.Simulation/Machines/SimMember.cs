@@ -258,9 +258,8 @@ internal sealed class SimMember : IFaultPoints
 
     public bool ReceiveSnapshot(InstallSnapshot install, List<byte[]> chunks, string? origin)
     {
-        // As in PeerNetwork, a snapshot that lacks this member's writes does not become a file. Consensus refuses it.
-        bool arrives = install.Snapshot.Replaces(Core!.Raft.Settled);
-        if (!arrives) Guarded(() => arrives = _snapshots!.Receive(install, chunks));
+        bool arrives = false;
+        Guarded(() => arrives = _snapshots!.Receive(install, chunks));
         if (arrives) Receive(install, origin);
         return arrives;
     }

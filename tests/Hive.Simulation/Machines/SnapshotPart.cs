@@ -6,13 +6,17 @@ using Hive.Store;
 
 namespace Hive.Simulation.Machines;
 
-/// <summary>A snapshot from the leader that is durable under its final name.</summary>
-internal sealed class ReceivedFile(SnapshotInfo file, SnapshotMetadata metadata)
+/// <summary>A snapshot from the leader. It gets its final name just before the journal names it.</summary>
+internal sealed class ReceivedFile(UnpublishedSnapshot part, SnapshotMetadata metadata)
 {
-    public SnapshotInfo File => file;
+    private SnapshotInfo? _file;
+
+    public SnapshotInfo File => _file ?? throw Invariant.Fail("the snapshot is not published yet");
     public SnapshotMetadata Metadata => metadata;
     public bool LogReplaced { get; private set; }
     public Action? WhenReplaced { get; set; }
+
+    public void Publish() => _file ??= part.Publish();
 
     public void MarkLogReplaced()
     {
@@ -55,8 +59,8 @@ internal sealed class SnapshotPart(SimMember member, SnapshotFiles files)
         if (writer is null) return false;
         foreach (byte[] chunk in chunks)
             if (writer.Write(chunk) != DiskStatus.Ok) return false;
-        if (writer.Finish() is not { } file) return false;
-        _received[position] = new ReceivedFile(file, install.Snapshot);
+        if (writer.Complete() is not { } file) return false;
+        if (!_received.TryAdd(position, new ReceivedFile(file, install.Snapshot))) file.Discard();
         return true;
     }
 
@@ -76,6 +80,7 @@ internal sealed class SnapshotPart(SimMember member, SnapshotFiles files)
             if (writer.Write(chunk.Span) != DiskStatus.Ok) return false;
         if (writer.Finish() is not { } file) return false;
         files.DeleteOld(file.Position);
+        files.DeleteRefused(file.Position.Index);
         return true;
     }
 }
