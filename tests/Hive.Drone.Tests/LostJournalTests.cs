@@ -90,6 +90,23 @@ public sealed class LostJournalTests
         Assert.IsType<Order.CleanUp>(Assert.Single(node.TakeReady().Orders));
     }
 
+    [Fact]
+    public void Containers_of_a_deleted_pod_are_removed_only_after_its_running_clean_up()
+    {
+        DroneNode node = Start(new JournalState());
+        DroneInput.Seen seen = Seen(Succeeded, ContainerPhase.Exited);
+        node.Step(Listed(Succeeded), Now);
+        node.Step(seen, Now);
+        Order cleanUp = Assert.IsType<Order.CleanUp>(Assert.Single(node.TakeReady().Orders));
+
+        node.Step(Listed(), Now);
+        Assert.Empty(node.TakeReady().Orders);
+
+        node.Step(new DroneInput.Done(cleanUp, OrderOutcome.Done, 2), Now);
+        node.Step(seen with { AsOf = 3 }, Now);
+        Assert.IsType<Order.Remove>(Assert.Single(node.TakeReady().Orders));
+    }
+
     private static DroneNode Start(JournalState journal) => new(new NodeFacts("n1", "10.0.0.1", "sim"), journal, null, Now);
 
     private static DroneInput.Wanted Listed(params DesiredPod[] pods) => new(new DesiredMessage.Complete(new Revision(5), [.. pods]));
