@@ -33,7 +33,7 @@ internal sealed class IngressWarnings(KubernetesClient client, NodeNetworkOption
         Dictionary<Warning, long?> sentAt = [];
         while (true)
         {
-            await run.PauseAsync(Round);
+            await run.NextBeatAsync(Round);
             Warning[] current = [.. Volatile.Read(ref _current)().Distinct()];
             Warning[] due = [.. current.Where(one => sentAt.TryGetValue(one, out long? at)
                 && (at is null || options.Clock.GetElapsedTime(at.Value) > RepeatAfter)).Take(MostInRound)];

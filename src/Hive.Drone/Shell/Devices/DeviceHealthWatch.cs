@@ -19,7 +19,7 @@ internal sealed class DeviceHealthWatch(DevicePlugins plugins, DeviceKeeper keep
                 if (devices.SequenceEqual(pod.Memory.Devices)) continue;
                 await loop.TellDevicesAsync(pod.Uid, devices, run.Cancellation);
             }
-            await run.PauseAsync(Every);
+            await run.NextBeatAsync(Every);
         }
     }
 }

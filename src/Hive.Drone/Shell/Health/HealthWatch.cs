@@ -28,7 +28,7 @@ internal sealed class HealthWatch(
             Report(FindFault(probe));
             ImmutableArray<string> conditions = [.. Current.Conditions()];
             if (!conditions.SequenceEqual(told) && loop.TryTellConditions(conditions)) told = conditions;
-            await run.PauseAsync(Every);
+            await run.NextBeatAsync(Every);
         }
     }
 

@@ -22,7 +22,7 @@ public sealed class SightSender(QueenPool pool, string node, Func<NodeSight?> lo
         {
             while (true)
             {
-                await run.PauseAsync(Round);
+                await run.NextBeatAsync(Round);
                 if (look() is { } sight) await OfferAsync(sight.Bounded(), run.Cancellation);
             }
         }

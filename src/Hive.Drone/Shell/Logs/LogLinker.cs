@@ -32,7 +32,7 @@ internal sealed class LogLinker(DroneLoop loop, RuntimeFigures runtime, KnownPat
         bool toldOfDisks = false;
         for (int round = 0; ; round++)
         {
-            await run.PauseAsync(Every);
+            await run.NextBeatAsync(Every);
             IReadOnlyList<PodView> pods = loop.View;
             // After a start, links stay until the runtime has listed the containers. A collector would read new links from their start.
             if (!runtime.HasListed || pods.Any(pod => pod.Observed is null)) continue;
