@@ -416,6 +416,18 @@ public sealed class PrimaryPlannerTests
         Assert.Equal((wasThere, wasThere), (next.Setback is not null, next.Origin == Well.Origin));
     }
 
+    [Theory]
+    [InlineData(true, "a has lost its data")]
+    [InlineData(false, null)]
+    public void Unstarted_volume_without_a_folder_is_lost_only_if_it_has_had_data(bool hasHadData, string? problem)
+    {
+        StandbyRecord record = Well with { Standby = null, IsStarted = false, HasCopy = false };
+
+        StandbyRecord next = Plan(Volume(record, Copy() with { HasImage = false }, standby: null) with { HasHadData = hasHadData })[0];
+
+        Assert.Equal(problem, next.Problem?.Text);
+    }
+
     [Fact]
     public void Old_folder_stays_a_setback_after_the_cluster_has_gone_back()
     {

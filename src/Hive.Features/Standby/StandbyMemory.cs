@@ -86,6 +86,7 @@ internal sealed class StandbyMemory(ObjectStorage storage, ReplicaSurvey survey,
         return new VolumeStanding(volume.Folder, volume.Record, reports, _volumes[volume.Volume.Metadata.Uid].Lag)
         {
             WantedPartners = VolumeUsers.PartnersOf(volume, group),
+            HasHadData = LocalStorage.HasData(volume.Volume),
             Mutant = mutant,
         };
     }

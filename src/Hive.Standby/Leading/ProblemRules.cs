@@ -29,6 +29,7 @@ internal static class ProblemRules
         if (record.IsUnconfirmed) return ExplainDoubt(volume, group);
         if (!group.PrimaryNode.IsFenced && !volume.IsAiling)
         {
+            if (LacksFirstFolder(volume, group)) return Outage(group, $"{record.Primary} has lost its data", offer: null);
             bool podsWait = !record.IsStarted || record.Change is not null;
             return podsWait && primary?.Problem is { } failure ? Outage(group, $"on {record.Primary}, {failure}", null) : null;
         }
@@ -47,6 +48,13 @@ internal static class ProblemRules
         // Pods that cannot move may still go on where they are.
         if (group.Obstacle is not null) offer = FailoverRules.CanPrimaryGoOn(group) ? record.Primary : null;
         return Outage(group, $"{cause}, and the failover waits, because {obstacle}", offer);
+    }
+
+    /// <summary>True if the folder from which the first epoch must begin is gone. The drone cannot tell that from a new volume.</summary>
+    private static bool LacksFirstFolder(VolumeStanding volume, VolumeGroup group)
+    {
+        bool awaitsFolder = volume.Record is { IsStarted: false, Base: null, IsEnded: false } && !group.IsBeingReplaced;
+        return awaitsFolder && volume.HasHadData && volume.CurrentPrimaryReport is { HasFolder: false, HasImage: false };
     }
 
     private static StandbyProblem ExplainDoubt(VolumeStanding volume, VolumeGroup group)

@@ -31,6 +31,9 @@ public sealed record VolumeStanding(string Name, StandbyRecord Record, IReadOnly
     /// <summary>The partners that its present pods call for.</summary>
     public IReadOnlyList<string> WantedPartners { get; init; } = [];
 
+    /// <summary>True if a container has run on it, or data was loaded. No drone creates an empty folder for it then.</summary>
+    public bool HasHadData { get; init; }
+
     internal StandbyMutant Mutant { get; init; }
 
     internal VolumeHistory History { get; } = new(Record);
