@@ -10,6 +10,16 @@ internal sealed record MachineProcess(string Folder, string[] Command, IReadOnly
     /// <summary>The memory that the kernel cannot drop, in bytes.</summary>
     public long AnonymousBytes => long.Parse(Status.GetValueOrDefault("RssAnon", "0").Split(' ')[0], CultureInfo.InvariantCulture) << 10;
 
+    /// <summary>The processor time of its threads and of its children that have ended, in ticks of 10 ms. Zero if it has ended.</summary>
+    public long ProcessorTicks
+    {
+        get
+        {
+            string[] afterName = string.Concat(NodeHoldings.ReadLines(Path.Combine(Folder, "stat"))).Split(") ")[^1].Split(' ');
+            return afterName.Skip(11).Take(4).Sum(ticks => long.Parse(ticks, CultureInfo.InvariantCulture));
+        }
+    }
+
     public int OpenFiles => Directory.GetFileSystemEntries(Path.Combine(Folder, "fd")).Length;
 
     /// <summary>True for Hive's queen or drone of this kind.</summary>

@@ -40,6 +40,9 @@ public sealed class Machine : IAsyncDisposable
     /// <summary>Null if the machine cannot have <see cref="Trouble.SyncsSlow"/>.</summary>
     public SlowSyncs? Syncs { get; set; }
 
+    /// <summary>If true, its services run without libfaketime, which costs processor time. The clock then has no troubles.</summary>
+    public bool HasTrueClock { get; init; }
+
     public bool HasSystemd { get; private set; }
 
     public string Node => SiteCluster.Drone(Number);
@@ -109,7 +112,8 @@ public sealed class Machine : IAsyncDisposable
     /// <summary>Adds a service, which starts with the machine. Programs in Go do not notice the machine's clock.</summary>
     public void Install(string service, params string[] command)
     {
-        (string program, string[] arguments) = service == Engine ? (command[0], command[1..]) : _clock.Wrap(command[0], command[1..]);
+        (string program, string[] arguments) = (command[0], command[1..]);
+        if (service != Engine && !HasTrueClock) (program, arguments) = _clock.Wrap(program, arguments);
         if (service != Engine && Syncs is not null) (program, arguments) = Syncs.Wrap(program, arguments);
         IEnumerable<string> words = arguments.Prepend(program).Select(word => $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'");
         File.WriteAllText(Path.Combine(_folder, "services", service), $"exec {string.Join(' ', words)}\n");

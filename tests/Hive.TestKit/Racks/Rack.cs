@@ -21,6 +21,9 @@ public sealed record RackOptions(Runtime Runtime, string Program, string Logs, p
     /// <summary>The same for each queen's disk. On a machine with systemd, that one has the root folder.</summary>
     public int? QueenMebibytes { get; init; }
 
+    /// <inheritdoc cref="Machine.HasTrueClock"/>
+    public bool HasTrueClocks { get; init; }
+
     /// <summary>A limit of memory that the queen and the drone of each machine share.</summary>
     public int? MemberMemoryMebibytes { get; init; }
 }
@@ -223,7 +226,8 @@ public sealed partial class Rack(RackOptions options, Action<string> say) : IAsy
             say($"machine {number}: {trouble}{(parts == Parts.Both ? "" : $" ({parts})")} {(during is null ? "begins" : "ends")}");
             if (during is null) Interlocked.Increment(ref _begunFaults);
             else lock (_faults) _faults.Add(new Fault(trouble, number, during.Value, parts));
-        });
+        })
+        { HasTrueClock = options.HasTrueClocks };
         if (options.CanSlowSyncs) machine.Syncs = new SlowSyncs(Path.Combine(_folder, $"machine-{number}"));
         lock (machines) machines.Add(machine);
         await machine.MountDisksAsync(options.DiskMebibytes, options.QueenMebibytes);
