@@ -84,7 +84,15 @@ internal sealed class LossEvidence(PodsWorld world)
         if (!(recorded & missing).IsZero) return true;
         if (record.Standby is null || world.Names.HolderOf(record.Standby) is not { } standby || !IsHeard(standby)) return false;
         BigInteger writes = standby.Disk.Claims.Images.ByFolder.GetValueOrDefault(folder)?.NewestWrites ?? 0;
-        return !(writes & missing).IsZero;
+        return !(writes & missing & ~UndoneWrites(record, folder)).IsZero;
+    }
+
+    /// <summary>The writes that the present epoch's rollback gave up. On a standby, they do not show that the primary went back.</summary>
+    private BigInteger UndoneWrites(StandbyRecord record, string folder)
+    {
+        if (record.Branches.LastOrDefault(branch => !branch.IsMount) is not { Undone: { } undone, Base: { } goal }) return 0;
+        Dictionary<SnapshotId, BigInteger> snapshots = world.Replicas!.LedgerOf(folder).Snapshots;
+        return snapshots[undone.Snapshot] & ~snapshots[goal.Snapshot];
     }
 
     private bool IsHeard(SimDrone drone)
