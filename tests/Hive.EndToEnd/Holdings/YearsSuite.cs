@@ -24,7 +24,7 @@ internal sealed class YearsSuite() : SeededSuite("years", "ten years of one smal
     public const int UsualPasses = 40;
 
     public static readonly Option<int?> Pods = SuiteOptions.Number("--pods", "the pods of the step short-pods: 250");
-    public static readonly Option<int?> Staying = SuiteOptions.Number("--staying", "the first finished pods, which stay: 1000");
+    public static readonly Option<int?> Staying = SuiteOptions.Number("--staying", "the first finished pods, which stay: 1000", least: 0);
     private static readonly Option<int?> Passes = SuiteOptions.Number("--passes", $"how often each step runs: {UsualPasses}");
 
     public override IReadOnlyList<Step> Steps => YearStep.All;

@@ -30,8 +30,8 @@ internal static class SuiteOptions
 
     public static Option[] OfAllSuites => [Seed, Minutes, Steps, Round, ShrinkMinutes];
 
-    public static Option<int?> Number(string name, string description, int most = 1_000_000) =>
-        new(name) { Description = description, CustomParser = result => ReadNumber(result, result.Tokens[0].Value, name, most) };
+    public static Option<int?> Number(string name, string description, int most = 1_000_000, int least = 1) =>
+        new(name) { Description = description, CustomParser = result => ReadNumber(result, result.Tokens[0].Value, name, most, least) };
 
     public static Option<T> Choice<T>(string name, string description) where T : struct, Enum => new(name)
     {
@@ -70,10 +70,10 @@ internal static class SuiteOptions
         },
     };
 
-    private static int ReadNumber(ArgumentResult result, string text, string name, int most)
+    private static int ReadNumber(ArgumentResult result, string text, string name, int most, int least = 1)
     {
         bool isNumber = int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number);
-        if (!isNumber || number < 1 || number > most) result.AddError($"{name} needs a number from 1 to {most}, not \"{text}\"");
+        if (!isNumber || number < least || number > most) result.AddError($"{name} needs a number from {least} to {most}, not \"{text}\"");
         return number;
     }
 }
