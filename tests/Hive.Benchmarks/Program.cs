@@ -12,6 +12,7 @@ using Hive.Benchmarks.Nodes;
 using Hive.Benchmarks.Page;
 using Hive.Benchmarks.Patience;
 using Hive.Benchmarks.Pods;
+using Hive.Benchmarks.Rivals;
 using Hive.Benchmarks.Scale;
 using Hive.Benchmarks.Scheduling;
 using Hive.Benchmarks.Store;
@@ -40,6 +41,7 @@ try
         ["pods", .. var rest] => await PodStarts.RunAsync(rest, stop.Token),
         ["nodes", .. var rest] => await NodeComparison.RunAsync(rest, stop.Token),
         ["cost", .. var rest] => await CostComparison.RunAsync(rest, stop.Token),
+        ["rivals"] => await RivalComparison.RunAsync(stop.Token),
         ["edge", .. var rest] => await EdgeComparison.RunAsync(rest, stop.Token),
         ["flood", .. var rest] => await FloodRun.RunAsync(rest, stop.Token),
         ["churn", .. var rest] => await ChurnRun.RunAsync(rest, stop.Token),
@@ -85,6 +87,7 @@ static int Usage()
         {PodStarts.Usage}
         {NodeComparison.Usage}
         {CostComparison.Usage}
+        {RivalComparison.Usage}
         {EdgeComparison.Usage}
         {FloodRun.Usage}
         {ChurnRun.Usage}

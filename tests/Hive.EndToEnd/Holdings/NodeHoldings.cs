@@ -47,7 +47,7 @@ internal sealed record NodeHoldings(string Node, int Process, string DroneFolder
 
     /// <summary>The backing files of the loop devices that lie in the drone's folder.</summary>
     public IEnumerable<string> LoopDevices() => Directory.GetDirectories("/sys/block", "loop*")
-        .SelectMany(device => ReadLines($"{device}/loop/backing_file"))
+        .SelectMany(device => KernelFile.ReadLines($"{device}/loop/backing_file"))
         .Where(file => file.StartsWith(DroneFolder + "/", StringComparison.Ordinal));
 
     public IEnumerable<MachineProcess> Processes() => IsWholeMachine ? MachineProcess.ListIn($"{Root}/proc") : [];
@@ -57,19 +57,6 @@ internal sealed record NodeHoldings(string Node, int Process, string DroneFolder
     {
         string path = Path.Combine(DroneFolder, folder);
         return Directory.Exists(path) ? Directory.GetFileSystemEntries(path).Select(entry => Path.GetFileName(entry)) : [];
-    }
-
-    /// <summary>Returns no lines if the file has gone with its process or device.</summary>
-    public static string[] ReadLines(string file)
-    {
-        try
-        {
-            return File.ReadAllLines(file);
-        }
-        catch (IOException)
-        {
-            return [];
-        }
     }
 
     private static IEnumerable<string[]> Table(string file) =>

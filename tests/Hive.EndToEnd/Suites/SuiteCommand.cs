@@ -61,11 +61,10 @@ internal static class SuiteCommand
 
     private static async Task<int> DispatchAsync(string[] arguments, CancellationToken cancellation)
     {
-        if (arguments is ["rivals"]) return await Rivals.RivalComparison.RunAsync(cancellation);
         if (arguments is ["owner-times"]) return await Shop.OwnerTimes.RunAsync(cancellation);
-        if (arguments is ["owner-times" or "rivals", var word, ..])
+        if (arguments is ["owner-times", var word, ..])
         {
-            Print($"usage: ./test suite {arguments[0]}. It takes no options.");
+            Print("usage: ./test suite owner-times. It takes no options.");
             return IsHelp(word) ? 0 : Misuse;
         }
         if (arguments is ["installed", .. var scenes]) return await Upgrading.InstalledUpgrades.RunAsync(scenes, cancellation);

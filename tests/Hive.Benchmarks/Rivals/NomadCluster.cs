@@ -1,6 +1,6 @@
 using Hive.TestKit.Racks;
 
-namespace Hive.EndToEnd.Rivals;
+namespace Hive.Benchmarks.Rivals;
 
 /// <summary>Nomad with a server and a client on each machine. It looks for no update, no cloud and no Consul.</summary>
 internal sealed class NomadCluster(string program, string logs) : DockerMachines(logs)

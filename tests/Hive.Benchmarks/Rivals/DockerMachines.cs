@@ -1,7 +1,7 @@
 using Hive.TestKit;
 using Hive.TestKit.Racks;
 
-namespace Hive.EndToEnd.Rivals;
+namespace Hive.Benchmarks.Rivals;
 
 /// <summary>The machines of a rival, of the same make as those of a <see cref="Rack"/>. They have no route out of their segment.</summary>
 internal abstract class DockerMachines(string logs) : IOrchestrator

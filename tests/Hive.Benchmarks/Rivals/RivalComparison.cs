@@ -1,13 +1,18 @@
 using System.Diagnostics;
-using Hive.EndToEnd.Holdings;
 using Hive.TestKit;
 using Hive.TestKit.Racks;
 
-namespace Hive.EndToEnd.Rivals;
+namespace Hive.Benchmarks.Rivals;
 
 /// <summary><c>./test rivals</c> measures an idle machine and the start of a service, beside Docker Swarm and Nomad.</summary>
 internal static class RivalComparison
 {
+    public const string Usage =
+        """
+        usage: Hive.Benchmarks rivals
+                 an idle machine with Docker, and the start of a service, beside Docker Swarm and the Nomad on the PATH
+        """;
+
     private const int Rounds = 5, ContainersOnMachine = 3;
 
     /// <summary>The arguments of <c>sleep</c> begin with these digits, by which a service's process is found.</summary>
@@ -82,7 +87,7 @@ internal static class RivalComparison
     }
 
     private static IEnumerable<MachineProcess> ProcessesOf(IOrchestrator cluster) =>
-        cluster.Machines.SelectMany(machine => NodeHoldings.Of(machine).Processes());
+        cluster.Machines.SelectMany(machine => MachineProcess.ListIn($"{machine.Root}/proc"));
 
     /// <summary>All but the services, and the script that stands in for the machine's systemd.</summary>
     private static bool IsOverhead(MachineProcess process) => process.Status["Name"] is not ("sleep" or "bash" or "boot");

@@ -1,7 +1,7 @@
 using Hive.TestKit;
 using Hive.TestKit.Racks;
 
-namespace Hive.EndToEnd.Rivals;
+namespace Hive.Benchmarks.Rivals;
 
 internal sealed class HiveCluster(string logs) : IOrchestrator
 {

@@ -1,9 +1,9 @@
 using System.Globalization;
 
-namespace Hive.EndToEnd.Holdings;
+namespace Hive.TestKit.Racks;
 
 /// <summary>A process of a machine, as its <c>/proc</c> shows it.</summary>
-internal sealed record MachineProcess(string Folder, string[] Command, IReadOnlyDictionary<string, string> Status)
+public sealed record MachineProcess(string Folder, string[] Command, IReadOnlyDictionary<string, string> Status)
 {
     public bool IsZombie => Status["State"].StartsWith('Z');
 
@@ -15,7 +15,7 @@ internal sealed record MachineProcess(string Folder, string[] Command, IReadOnly
     {
         get
         {
-            string[] afterName = string.Concat(NodeHoldings.ReadLines(Path.Combine(Folder, "stat"))).Split(") ")[^1].Split(' ');
+            string[] afterName = string.Concat(KernelFile.ReadLines(Path.Combine(Folder, "stat"))).Split(") ")[^1].Split(' ');
             return afterName.Skip(11).Take(4).Sum(ticks => long.Parse(ticks, CultureInfo.InvariantCulture));
         }
     }
@@ -29,8 +29,8 @@ internal sealed record MachineProcess(string Folder, string[] Command, IReadOnly
     {
         foreach (string folder in Directory.GetDirectories(proc).Where(folder => Path.GetFileName(folder).All(char.IsAsciiDigit)))
         {
-            string[] command = string.Concat(NodeHoldings.ReadLines(Path.Combine(folder, "cmdline"))).Split('\0');
-            Dictionary<string, string> status = NodeHoldings.ReadLines(Path.Combine(folder, "status"))
+            string[] command = string.Concat(KernelFile.ReadLines(Path.Combine(folder, "cmdline"))).Split('\0');
+            Dictionary<string, string> status = KernelFile.ReadLines(Path.Combine(folder, "status"))
                 .Select(line => line.Split(':', 2, StringSplitOptions.TrimEntries))
                 .ToDictionary(pair => pair[0], pair => pair[^1]);
             if (status.Count > 0) yield return new MachineProcess(folder, command, status);

@@ -1,6 +1,6 @@
 using Hive.TestKit.Racks;
 
-namespace Hive.EndToEnd.Rivals;
+namespace Hive.Benchmarks.Rivals;
 
 /// <summary>Docker Swarm with three managers.</summary>
 internal sealed class SwarmCluster(string logs) : DockerMachines(logs)

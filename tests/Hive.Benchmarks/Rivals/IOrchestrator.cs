@@ -1,6 +1,6 @@
 using Hive.TestKit.Racks;
 
-namespace Hive.EndToEnd.Rivals;
+namespace Hive.Benchmarks.Rivals;
 
 /// <summary>Three machines with Docker, each of which holds the cluster's state and runs containers.</summary>
 internal interface IOrchestrator : IAsyncDisposable
