@@ -178,7 +178,7 @@ public sealed class MachineTests
     [Theory]
     [InlineData("pushed images (800Mi)", "hive image remove")]
     [InlineData("unused or deleted volume pvc-1 (800Mi)", "hive volume remove")]
-    [InlineData("finished pods (800Mi)", "kubectl delete pods")]
+    [InlineData("finished pods (800Mi)", "hive delete pod")]
     [InlineData("claim default/db (800Mi)", "hive volume move")]
     public void Full_disk_names_the_command_that_frees_its_largest_user(string user, string command)
     {

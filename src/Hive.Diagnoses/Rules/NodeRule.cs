@@ -144,7 +144,7 @@ internal static class NodeRule
         [
             (DiskUsers.PushedImages, "`hive image list` shows the pushed images, and `hive image remove IMAGE` frees one."),
             (DiskUsers.IdleVolume, "`hive volume list` shows the deleted volumes, and `hive volume remove NAME` frees one for good."),
-            (DiskUsers.FinishedPods, "`kubectl delete pods -A --field-selector status.phase=Succeeded` frees the finished pods."),
+            (DiskUsers.FinishedPods, "`hive get pods -A` shows the finished pods, and `hive delete pod NAME` frees one."),
             (DiskUsers.Claim, "`hive volume move CLAIM --to NODE` moves a claim to another disk."),
         ];
         IEnumerable<string> named = remedies.Where(one => message.Contains($" {one.User} ", StringComparison.Ordinal))
