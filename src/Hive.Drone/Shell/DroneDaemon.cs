@@ -42,6 +42,7 @@ public sealed class DroneDaemon : IAsyncDisposable
     private readonly NodeKeeper _keeper;
     private readonly LoopGroup _loops;
     private readonly StandbyVolumes _standby;
+    private readonly PressureWatch _pressure;
 
     private DroneDaemon(
         DroneOptions options, IContainerRuntime runtime, IQueenLink link, ProbeRunner probes, DroneJournal journal,
@@ -55,6 +56,7 @@ public sealed class DroneDaemon : IAsyncDisposable
         server.Pods = () => loop.View;
         server.Figures = () => meter.Figures;
         _keeper = keeper;
+        _pressure = pressure;
         _standby = claims.Standby!;
         server.IsReady = () => loop.Session.Current.IsEstablished && loop.RuntimeWell
             && string.IsNullOrEmpty(options.Network?.Problem) && trial.Problem.Length == 0;
@@ -248,6 +250,7 @@ public sealed class DroneDaemon : IAsyncDisposable
         await _runtime.DisposeAsync();
         await _link.DisposeAsync();
         _probes.Dispose();
+        _pressure.Dispose();
         _journal.Dispose();
         await _lock.DisposeAsync();
     }

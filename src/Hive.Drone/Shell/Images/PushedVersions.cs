@@ -61,11 +61,13 @@ internal sealed class PushedVersions(string folder, IContainerRuntime runtime, S
     public IEnumerable<ImageVersion> ListSettled() =>
         _versions.All().Where(version => !IsFresh(version)).OrderBy(version => version.CurrentAt);
 
-    /// <summary>The size of the blobs that only this version needs.</summary>
-    public long OwnBytesOf(ImageVersion version)
+    /// <summary>Returns for each version the size of the blobs that no other version needs.</summary>
+    public Dictionary<(string Record, Digest Digest), long> MeasureOwnBlobs()
     {
-        IEnumerable<ImageVersion> others = _versions.All().Where(other => (other.Record, other.Digest) != (version.Record, version.Digest));
-        return Blobs.PartsOf(version.Digest).Except(others.SelectMany(other => Blobs.PartsOf(other.Digest))).Sum(Blobs.SizeOf);
+        Dictionary<(string, Digest), Digest[]> parts = _versions.All()
+            .ToDictionary(version => (version.Record, version.Digest), version => Blobs.PartsOf(version.Digest).Distinct().ToArray());
+        Dictionary<Digest, int> users = parts.Values.SelectMany(blobs => blobs).CountBy(blob => blob).ToDictionary();
+        return parts.ToDictionary(pair => pair.Key, pair => pair.Value.Where(blob => users[blob] == 1).Sum(Blobs.SizeOf));
     }
 
     /// <summary>The unpacked versions that no pod here needs. A version that was installed last, and just now, is left out.</summary>

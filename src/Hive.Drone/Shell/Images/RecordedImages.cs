@@ -53,15 +53,18 @@ internal sealed class RecordedImages(PushedVersions versions, ImagePeers peers, 
     /// <summary>The versions whose blobs may go for room. There are none while the records are unknown.</summary>
     public async Task<List<Spare>> FindUnusedAsync(CancellationToken cancellation)
     {
-        Spare OfVersion(ImageVersion version) =>
-            new($"{version.Record}@{version.Digest}", versions.OwnBytesOf(version), stop => versions.RemoveAsync(version, stop))
-            {
-                ImageId = version.Id,
-            };
-
         if (await ReadAllRecordsAsync(cancellation) is not { } records) return [];
         HashSet<string> used = await versions.FindUsedAsync(cancellation);
-        return [.. records.UnusedOf(versions.ListSettled()).Where(version => !used.Contains(version.Id)).Select(OfVersion)];
+        Dictionary<(string, Digest), long> sizes = versions.MeasureOwnBlobs();
+
+        List<Spare> spare = [];
+        foreach (ImageVersion version in records.UnusedOf(versions.ListSettled()).Where(version => !used.Contains(version.Id)))
+        {
+            long bytes = sizes.GetValueOrDefault((version.Record, version.Digest));
+            Task RemoveAsync(CancellationToken stop) => versions.RemoveAsync(version, stop);
+            spare.Add(new Spare($"{version.Record}@{version.Digest}", bytes, RemoveAsync) { ImageId = version.Id });
+        }
+        return spare;
     }
 
     /// <summary>Removes the versions that no undo needs any more, and the unpacked form of unused ones.</summary>

@@ -15,7 +15,7 @@ namespace Hive.Drone.Shell;
 /// </summary>
 internal sealed class PressureWatch(
     DroneLoop loop, UsageMeter meter, VolumeKeeper volumes, SpareFiles spareFiles, DiskCensus census, KnownPaths paths,
-    IContainerRuntime runtime, DroneOptions options) : IMetricsSource
+    IContainerRuntime runtime, DroneOptions options) : IMetricsSource, IDisposable
 {
     private const string Evictions = "kubelet_evictions";
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(10);
@@ -78,6 +78,8 @@ internal sealed class PressureWatch(
         text.Family(Evictions, "counter", "Pods that this drone has evicted.");
         foreach ((string signal, long count) in _evictions) text.Sample(Evictions, $"eviction_signal=\"{signal}\"", count);
     }
+
+    public void Dispose() => _makingRoom.Dispose();
 
     private PodView[] Running() => [.. loop.View.Where(pod => pod.Desired is not null && pod.Memory.Record.Terminal is null)];
 

@@ -69,6 +69,17 @@ public sealed class PushedVersionsTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Size_of_a_version_leaves_out_the_layer_that_it_shares()
+    {
+        Digest first = await PushAsync("1");
+        long alone = _versions.MeasureOwnBlobs().Values.Single();
+
+        await PushAsync("2");
+
+        Assert.Equal(alone - Base.Length, _versions.MeasureOwnBlobs()[(PushedImages.RecordName(Image)!, first)]);
+    }
+
+    [Fact]
     public async Task Version_with_a_damaged_blob_stays_unpacked()
     {
         Digest version = await PushAsync("1");
