@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Hive.EndToEnd.Holdings;
 using Hive.EndToEnd.Suites;
 using Hive.TestKit;
 using Hive.TestKit.Racks;
@@ -104,7 +103,7 @@ internal sealed class OutageSuite() : SeededSuite("outages", "an application und
             return broken.Length == 0 ? [] : throw new InvalidOperationException(string.Join('\n', broken));
         }
 
-        public override Task TakeCensusAsync() => Census.MustBeCleanAsync(_cluster.Rack, context.Cancellation);
+        public override Task TakeCensusAsync() => _cluster.TakeCensusAsync(context.Cancellation);
 
         public override ValueTask DisposeAsync() => _cluster.DisposeAsync();
 

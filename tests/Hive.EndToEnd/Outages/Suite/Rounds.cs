@@ -1,3 +1,4 @@
+using Hive.EndToEnd.Holdings;
 using Hive.TestKit;
 using Hive.TestKit.Racks;
 
@@ -25,9 +26,9 @@ public sealed class Rounds(RackOptions options, Action<string> say) : IAsyncDisp
     /// <summary>Null unless the last round had one <see cref="MachineFault"/>, and came to its end.</summary>
     public Cost? LastCost { get; private set; }
 
-    public Rack Rack => _rack;
-
     private Application Application => _application!;
+
+    public Task TakeCensusAsync(CancellationToken cancellation) => Census.MustBeCleanAsync(_rack, cancellation);
 
     /// <summary>Starts the cluster first, if this is its first round.</summary>
     /// <returns>The broken promises. The cluster is of no further use if there are any.</returns>
