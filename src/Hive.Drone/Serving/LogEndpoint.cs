@@ -39,7 +39,9 @@ internal sealed class LogEndpoint(IContainerRuntime runtime, TimeProvider clock)
         }
         if ((query.Previous ? Ended(pod, container) : pod.Observed?.LatestStarted(container)) is not { } chosen)
         {
-            if (!query.Previous && pod.Memory.Record.Terminal is not null && pod.Memory.Record.Of(container).LastExit is not null)
+            PodRecord record = pod.Memory.Record;
+            bool wasRemovedAfterItsEnd = record.Terminal is not null && record.Of(container).LastExit is not null;
+            if (wasRemovedAfterItsEnd && !query.Previous)
             {
                 return (400, $"container \"{container}\" in pod \"{name}\" is terminated, and its node has removed it; "
                     + "`hive logs` may still show the end of its log");
