@@ -5,7 +5,7 @@ namespace Hive.Control.Controllers;
 
 /// <summary>
 /// Creates what pods expect in each namespace: the service account <c>default</c> and the cluster's
-/// CA certificate.
+/// CA certificate. After a renewal of the CA, it also updates the copies in token Secrets.
 /// </summary>
 public sealed class NamespaceContentsController : IController
 {
@@ -33,6 +33,10 @@ public sealed class NamespaceContentsController : IController
         {
             if (change.Key.Name == CertificateMap) wake.Add(new ObjectKey(Resources.Namespaces, "", change.Key.Namespace));
         }),
+        new(Resources.Of<Secret>(), static (in change, _, wake) =>
+        {
+            if (IsToken(change.After)) wake.Add(new ObjectKey(Resources.Namespaces, "", change.Key.Namespace));
+        }),
         new(Resources.ClusterCa, static (in _, view, wake) =>
         {
             foreach (var ns in view.All<Namespace>()) wake.Add(ns.Key);
@@ -45,7 +49,11 @@ public sealed class NamespaceContentsController : IController
         var plan = new PlanBuilder(view, now, Name) { IsDivisible = true };
         if (view.Find<ServiceAccount>(key.Name, AccountName) is null)
             plan.Create(new ServiceAccount { Metadata = new ObjectMeta { Name = AccountName, Namespace = key.Name } });
-        if (view.Find<TextRecord>(Certificate) is { } certificate) KeepCertificate(view, plan, key.Name, certificate.Value.Text);
+        if (view.Find<TextRecord>(Certificate) is { } certificate)
+        {
+            KeepCertificate(view, plan, key.Name, certificate.Value.Text);
+            KeepCertificateOfTokens(view, plan, key.Name, Bytes.FromText(certificate.Value.Text));
+        }
         if (plan.Count > 0) plan.Pin(ns.Key);
         return plan.Build();
     }
@@ -66,5 +74,30 @@ public sealed class NamespaceContentsController : IController
         {
             plan.Replace(present, present.Value with { Data = StringMap.Of((CertificateFile, pem)) });
         }
+    }
+
+    private static void KeepCertificateOfTokens(IView view, PlanBuilder plan, string ns, Bytes pem)
+    {
+        plan.Writer = ControllerWriter.Shared;
+        foreach (Stored<Secret> stored in view.All<Secret>(ns).Where(IsToken))
+        {
+            Secret secret = stored.Value;
+            bool isOutdated = secret.Data.TryGetValue(CertificateFile, out Bytes present) && !present.Equals(pem);
+            if (!isOutdated || secret.Immutable == true || !IsOfThisCluster(view, secret)) continue;
+            if (!plan.HasRoomOrLooksAgain()) return;
+            plan.Replace(stored, secret with { Data = secret.Data.With(CertificateFile, pem) });
+        }
+    }
+
+    private static bool IsToken(Stored? record) =>
+        record is { IsTerminating: false, Outline: Secret { Type: SecretType.KubernetesIoServiceAccountToken } };
+
+    /// <summary>The token of another cluster needs that cluster's CA.</summary>
+    private static bool IsOfThisCluster(IView view, Secret token)
+    {
+        StringMap notes = token.Metadata.Annotations;
+        string name = notes.Get(TokenAnnotations.AccountName) ?? "";
+        return view.Find<ServiceAccount>(token.Metadata.Namespace, name) is { } account
+            && account.Uid == notes.Get(TokenAnnotations.AccountUid);
     }
 }
