@@ -82,6 +82,10 @@ internal static partial class LogMessages
     [LoggerMessage(Level = LogLevel.Warning, Message = "Image {Image} cannot be fetched from node {Node}: {Problem}")]
     public static partial void ImageNotFetched(this ILogger log, string image, string node, string problem);
 
+    [LoggerMessage(Level = LogLevel.Warning,
+        Message = "The disk is short of room, so the unused version {Digest} of the pushed image {Image} was removed from this node")]
+    public static partial void VersionRemovedForRoom(this ILogger log, string image, string digest);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "The transfer of {Path} broke off: {Problem}")]
     public static partial void VolumeTransferBroken(this ILogger log, string path, string problem);
 

@@ -40,6 +40,19 @@ public sealed class PushedImageTests
     }
 
     [Fact]
+    public void Workload_without_pods_makes_an_unused_tag_used_at_once()
+    {
+        Time? UnusedSince() => _cluster.Get<PushedImage>("", PushedImages.RecordName("web:1")!).Status.UnusedSince;
+        _cluster.Settle();
+        Assert.NotNull(UnusedSince());
+
+        _cluster.Put(Samples.ReplicaSet("scaled-down", replicas: 0));
+        _cluster.Settle();
+
+        Assert.Null(UnusedSince());
+    }
+
+    [Fact]
     public void Image_that_only_a_volume_names_stays()
     {
         Volume site = new() { Name = "site", Image = new() { Reference = "web:0" } };

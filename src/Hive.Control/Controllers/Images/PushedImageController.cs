@@ -24,9 +24,10 @@ public sealed class PushedImageController : IController
     public IReadOnlyList<Watch> Watches =>
     [
         Watch.Fixed(AllImages.Resource, AllImages),
-        // A short-lived pod is a use too. The hourly look is enough for the others.
-        new(Resources.Pods, WakeForUnusedImage),
-        .. Workloads.Append(Resources.ControllerRevisions).Select(Watch.ReadOnly),
+        // A new use must show at once, because a drone that is short of room deletes unused tags.
+        .. Workloads.Append(Resources.Pods).Select(resource => new Watch(resource, WakeForUnusedImage)),
+        // A revision names only images that its workload has named.
+        Watch.ReadOnly(Resources.ControllerRevisions),
     ];
 
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
@@ -78,8 +79,8 @@ public sealed class PushedImageController : IController
 
     private static void WakeForUnusedImage(in Change change, IView view, IWakeList wake)
     {
-        if (change.Before is not null || change.Is<Pod>() is not { } pod || !view.All<PushedImage>().Any()) return;
-        bool wasUnused = PushedImages.NamedBy(pod).Any(name => view.Find<PushedImage>("", name)?.Value.Status.UnusedSince is not null);
-        if (wasUnused) wake.Add(AllImages);
+        if (!view.All<PushedImage>().Any() || change.After?.Object is not { } holder) return;
+        bool IsUnused(string name) => view.Find<PushedImage>("", name)?.Value.Status.UnusedSince is not null;
+        if (PushedImages.NamedBy(holder).Any(IsUnused)) wake.Add(AllImages);
     }
 }

@@ -114,13 +114,13 @@ internal sealed class PushedVersions(string folder, IContainerRuntime runtime, S
         }
     }
 
-    /// <summary>Removes one version with its blobs, unless a pod has it.</summary>
-    public async Task RemoveAsync(ImageVersion version, CancellationToken cancellation)
+    /// <summary>Removes one version with its blobs, unless a pod has it or it is new. Returns true if it is gone.</summary>
+    public async Task<bool> RemoveAsync(ImageVersion version, CancellationToken cancellation)
     {
         await _changing.WaitAsync(cancellation);
         try
         {
-            if (!IsFresh(version)) await TryRemoveAsync(version, cancellation);
+            return !IsFresh(version) && await TryRemoveAsync(version, cancellation);
         }
         finally
         {

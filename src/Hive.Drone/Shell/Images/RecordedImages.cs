@@ -61,10 +61,19 @@ internal sealed class RecordedImages(PushedVersions versions, ImagePeers peers, 
         foreach (ImageVersion version in records.UnusedOf(versions.ListSettled()).Where(version => !used.Contains(version.Id)))
         {
             long bytes = sizes.GetValueOrDefault((version.Record, version.Digest));
-            Task RemoveAsync(CancellationToken stop) => versions.RemoveAsync(version, stop);
-            spare.Add(new Spare($"{version.Record}@{version.Digest}", bytes, RemoveAsync) { ImageId = version.Id });
+            string name = $"{version.Record}@{version.Digest}";
+            spare.Add(new Spare(name, bytes, stop => RemoveForRoomAsync(version, stop)) { ImageId = version.Id });
         }
         return spare;
+    }
+
+    /// <summary>Asks the queens again, because a workload may have named the version since it was listed.</summary>
+    private async Task RemoveForRoomAsync(ImageVersion version, CancellationToken cancellation)
+    {
+        PushedRecords? records = await ReadAllRecordsAsync(cancellation);
+        if (records is null || !records.UnusedOf([version]).Any()) return;
+        bool isRemoved = await versions.RemoveAsync(version, cancellation);
+        if (isRemoved) options.Log.VersionRemovedForRoom(version.Image, version.Digest.ToString());
     }
 
     /// <summary>Removes the versions that no undo needs any more, and the unpacked form of unused ones.</summary>
