@@ -10,11 +10,16 @@ public sealed record ContainerPaths(string Log, string Layer)
     /// <summary>Finds the layer of a running container among the overlay mounts, whose mount points are named after containers.</summary>
     public static string LayerOf(string runtimeId)
     {
-        const string Upper = "upperdir=";
-        return SystemFile.EachLine("/proc/self/mountinfo").Select(line => line.Split(' '))
+        IEnumerable<string> options = SystemFile.EachLine("/proc/self/mountinfo").Select(line => line.Split(' '))
             .Where(fields => fields[4].Split('/').Contains(runtimeId) && fields[^3] == "overlay")
-            .SelectMany(fields => fields[^1].Split(','))
-            .FirstOrDefault(option => option.StartsWith(Upper + "/", StringComparison.Ordinal))?[Upper.Length..]
-            .Replace(@"\040", " ", StringComparison.Ordinal) ?? "";
+            .SelectMany(fields => fields[^1].Split(','));
+        return FindUpperFolder(options)?.Replace(@"\040", " ", StringComparison.Ordinal) ?? "";
+    }
+
+    /// <summary>Finds the writable layer in the options of an overlay mount. Returns null if they name none.</summary>
+    public static string? FindUpperFolder(IEnumerable<string> options)
+    {
+        const string Upper = "upperdir=";
+        return options.FirstOrDefault(option => option.StartsWith(Upper + "/", StringComparison.Ordinal))?[Upper.Length..];
     }
 }

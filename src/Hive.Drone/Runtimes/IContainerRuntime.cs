@@ -104,10 +104,12 @@ public interface IContainerRuntime : IImageSource, IFeatureSource, IAsyncDisposa
     Task<OrderOutcome> StopContainerAsync(string runtimeId, string? signal, TimeSpan grace, CancellationToken cancellation);
 
     /// <summary>
-    /// Frees the namespaces, mounts and cgroups of a pod that will never run again. Its containers stay
-    /// listed, with their logs. An engine has done this when it stopped them.
+    /// Frees the namespaces, mounts, cgroups and written files of a pod that will never run again. Its
+    /// containers stay listed, with their logs. An engine has freed all but the files when it stopped them.
     /// </summary>
-    Task<OrderOutcome> ReleaseAsync(PodUid pod, CancellationToken cancellation) => Task.FromResult(OrderOutcome.Done);
+    /// <param name="ended">The ids of the pod's containers that have ended.</param>
+    Task<OrderOutcome> ReleaseAsync(PodUid pod, IEnumerable<string> ended, CancellationToken cancellation) =>
+        EngineLayers.EmptyAsync(this, ended, cancellation);
 
     /// <summary>Removes a stopped container or sandbox. Returns Done if there is none.</summary>
     Task<OrderOutcome> RemoveAsync(string runtimeId, CancellationToken cancellation);

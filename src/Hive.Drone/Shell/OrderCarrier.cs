@@ -79,7 +79,11 @@ internal sealed class OrderCarrier(
 
     private async Task<OrderOutcome> CleanUpAsync(Order.CleanUp order, CancellationToken cancellation)
     {
-        OrderOutcome released = order.KeepsFiles ? OrderOutcome.Done : await runtime.ReleaseAsync(order.Pod, cancellation);
+        IEnumerable<string> ended = sandboxes.Pods().Where(pod => pod.Uid == order.Pod)
+            .SelectMany(pod => pod.Observed?.Containers ?? [])
+            .Where(container => container.Phase == ContainerPhase.Exited)
+            .Select(container => container.RuntimeId);
+        OrderOutcome released = order.KeepsFiles ? OrderOutcome.Done : await runtime.ReleaseAsync(order.Pod, ended, cancellation);
         if (released.Result != OrderResult.Done) return released;
         ControlGroups.RemoveForPod(runtime.ControlGroup, order.Pod);
         return await volumes.CleanUpAsync(order, cancellation);

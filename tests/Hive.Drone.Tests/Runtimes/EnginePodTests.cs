@@ -6,6 +6,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Drone.Journal;
 using Hive.Drone.Pods;
+using Hive.Drone.Runtimes;
 using Hive.Drone.Tests.Support;
 using Hive.Objects;
 using Xunit;
@@ -86,6 +87,31 @@ public abstract class EnginePodTests(IContainerEngine engine)
         await drone.UntilAsync("the drone has reported since", () => drone.Queens.StatusOf("next").Phase == "Running");
         Assert.Equal("done\n", await drone.LogAsync("job/main", 1));
         Assert.Equal("last\n", Of(drone, "job")!.State.Terminated!.Message);
+    }
+
+    [Fact]
+    public async Task Finished_pod_frees_what_it_wrote_to_its_root()
+    {
+        await engine.ImportAsync("local/job:1", "0");
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync(engine.Runtime, engine.Socket);
+        Pod pod = Box("job", "echo x >/written; echo done; until test -e /signs/end; do sleep 0.1; done", main => main with
+        {
+            VolumeMounts = [new() { Name = "signs", MountPath = "/signs" }],
+        });
+        string signs = Directory.CreateDirectory(Path.Combine(drone.Directory, "signs")).FullName;
+        Volume[] volumes = [new() { Name = "signs", HostPath = new() { Path = signs } }];
+        drone.Queens.Put(pod with { Spec = pod.Spec with { RestartPolicy = "Never", Volumes = volumes } });
+        string[] FindWritten() => [.. File.ReadLines("/proc/self/mountinfo")
+            .Select(mount => ContainerPaths.FindUpperFolder(mount.Split(',')))
+            .Select(layer => $"{layer}/written")
+            .Where(File.Exists)];
+        await drone.UntilAsync("the file is written", () => FindWritten().Length > 0);
+        string written = FindWritten()[0];
+
+        await File.WriteAllTextAsync(Path.Combine(signs, "end"), "");
+
+        await drone.UntilAsync("the file is gone", () => !File.Exists(written));
+        Assert.Equal("done\n", await drone.LogAsync("job/main", 1));
     }
 
     /// <summary>The route to a pod ends with its interface. Another one marks the address as taken.</summary>

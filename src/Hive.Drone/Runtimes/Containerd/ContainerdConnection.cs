@@ -46,6 +46,7 @@ internal sealed class ContainerdConnection : IDisposable
         Content = new Blobs.Content.ContentClient(_channel);
         ImageNames = new Names.Images.ImagesClient(_channel);
         Leases = new Holds.Leases.LeasesClient(_channel);
+        Snapshots = new Layers.Snapshots.SnapshotsClient(_channel);
         Events = new News.Events.EventsClient(_channel);
     }
 
@@ -54,6 +55,7 @@ internal sealed class ContainerdConnection : IDisposable
     public Blobs.Content.ContentClient Content { get; }
     public Names.Images.ImagesClient ImageNames { get; }
     public Holds.Leases.LeasesClient Leases { get; }
+    public Layers.Snapshots.SnapshotsClient Snapshots { get; }
     public News.Events.EventsClient Events { get; }
 
     /// <param name="hold">A lease that keeps what the call makes.</param>

@@ -320,8 +320,16 @@ public sealed class ContainerdRuntime : IContainerRuntime
             ? await NetworkNamespace.DialAsync(SpaceOf(process), port, cancellation)
             : Opened<Socket>.Failed("the pod does not run");
 
-    public async Task<ContainerPaths?> FindPathsAsync(string runtimeId, CancellationToken cancellation) =>
-        await StatusAsync(runtimeId, cancellation) is { } found ? new(found.Status.LogPath, ContainerPaths.LayerOf(runtimeId)) : null;
+    public async Task<ContainerPaths?> FindPathsAsync(string runtimeId, CancellationToken cancellation)
+    {
+        if (await StatusAsync(runtimeId, cancellation) is not { } found) return null;
+
+        // A container that has ended has no mount, but containerd still knows the options for one.
+        var request = new Layers.MountsRequest { Snapshotter = "overlayfs", Key = runtimeId };
+        ContainerdAnswer<Layers.MountsResponse> root = await _containerd.AskAsync(_containerd.Snapshots.MountsAsync, request, cancellation);
+        string? layer = ContainerPaths.FindUpperFolder(root.Value?.Mounts.SelectMany(mount => mount.Options) ?? []);
+        return new ContainerPaths(found.Status.LogPath, layer ?? ContainerPaths.LayerOf(runtimeId));
+    }
 
     public async IAsyncEnumerable<LogLine> ReadLogAsync(string runtimeId, bool follow, int? tailLines,
         [EnumeratorCancellation] CancellationToken cancellation)

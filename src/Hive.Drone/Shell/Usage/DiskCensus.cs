@@ -34,6 +34,8 @@ internal sealed class DiskCensus(VolumeKeeper volumes, KnownPaths paths, UsageMe
         ? new[] { found.Layer, found.Log, found.Log.Length > 0 ? LogFiles.Older(found.Log) : "" }.Where(path => path.Length > 0)
         : [];
 
+    public bool HasUnknownLayer(PodView pod) => (pod.Observed?.Containers ?? []).Any(container => paths.Find(container)?.Layer is "");
+
     /// <summary>The files that an eviction of the pod removes. Its claims stay.</summary>
     public IEnumerable<string> FilesOf(PodView pod) => (pod.Observed?.Containers ?? []).SelectMany(FilesOf)
         .Concat(StorageLimits.DiskVolumes(pod.Desired!.Pod).Select(volume => volumes.VolumePath(pod.Uid, volume.Name)));

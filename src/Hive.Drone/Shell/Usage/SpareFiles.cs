@@ -22,6 +22,9 @@ internal sealed class SpareFiles(
     /// </summary>
     private const int Unpacking = 4;
 
+    /// <summary>Docker with containerd's image store does not tell where the files of an ended container are.</summary>
+    private const long UnknownLayerBytes = 10L << 30;
+
     private const string LogsRemoved = "The node was low on disk space, and has removed the containers and logs of this finished pod.";
     private static readonly TimeSpan RemovalTimeout = TimeSpan.FromSeconds(10), RemovalPoll = TimeSpan.FromMilliseconds(50);
 
@@ -30,13 +33,18 @@ internal sealed class SpareFiles(
     /// <summary>The files of a finished pod no longer change, so each is measured once.</summary>
     private Dictionary<PodUid, long> _finishedBytes = [];
 
+    private bool IsDocker => runtime is Runtimes.Docker.DockerRuntime;
+
     /// <inheritdoc cref="AwaitedImages.NextRound"/>
     public void NextRound(bool takesPods) => _awaited.NextRound(loop.View.Where(pod => !pod.Memory.HasOnlyLogs), takesPods);
 
-    /// <summary>What can be made again comes first, and among equals the oldest.</summary>
+    /// <summary>
+    /// What can be made again comes first, and among equals the oldest. Pushed versions come last,
+    /// because this node may have their only copy.
+    /// </summary>
     public async Task<List<Spare>> ListAsync(ulong device, CancellationToken cancellation)
     {
-        int factor = runtime is Runtimes.Docker.DockerRuntime ? 1 : Unpacking;
+        int factor = IsDocker ? 1 : Unpacking;
         Spare OfImage(RuntimeImage image, Func<string, CancellationToken, Task> remove) =>
             new(image.Id, image.Bytes * factor, stop => remove(image.Id, stop)) { ImageId = image.Id };
 
@@ -46,8 +54,8 @@ internal sealed class SpareFiles(
         {
             spare.Add(OfImage(image, pushed.Versions.RemoveUnpackedAsync));
         }
-        spare.AddRange(await pushed.FindUnusedAsync(cancellation));
         spare.AddRange(ListFinishedPods(device));
+        spare.AddRange(await pushed.FindUnusedAsync(cancellation));
         return [.. spare.Where(one => one.ImageId is null || !_awaited.Contains(one.ImageId)).DistinctBy(one => one.Name)];
     }
 
@@ -62,7 +70,8 @@ internal sealed class SpareFiles(
 
     private Spare[] ListFinishedPods(ulong device)
     {
-        long Measure(PodView pod) => _finishedBytes.TryGetValue(pod.Uid, out long known) ? known : census.UseOf(pod, device).Bytes;
+        long Estimate(PodView pod) => census.UseOf(pod, device).Bytes + (IsDocker && census.HasUnknownLayer(pod) ? UnknownLayerBytes : 0);
+        long Measure(PodView pod) => _finishedBytes.TryGetValue(pod.Uid, out long known) ? known : Estimate(pod);
         Spare OfPod(PodUid uid) => new(uid.Value, _finishedBytes[uid], stop => RemoveContainersAsync(pod => pod.Uid == uid, stop));
 
         PodView[] finished = [.. loop.View.Where(KeepsContainers)];
