@@ -1,5 +1,9 @@
+using System.Buffers;
+using System.Net.Sockets;
 using Hive.Journal;
 using Hive.Platform;
+using Hive.Queen.Peers;
+using Hive.Raft;
 using Hive.Store;
 using Xunit;
 
@@ -33,6 +37,57 @@ public class SnapshotTransferTests
         Assert.True(chunks.Written > chunks.RefusedAt + 4, $"{chunks.Written} chunks: it came in one piece");
         Assert.Equal($"{value}149", await cluster.ReadAsync(absent, "k149"));
         await ClusterTests.SameStateEverywhere(cluster);
+    }
+
+    [Fact]
+    public async Task Snapshot_that_consensus_has_refused_is_not_loaded_by_the_next_start()
+    {
+        await using LocalCluster cluster = await LocalCluster.StartAsync(3);
+        await cluster.UntilAnnouncedAsync();
+        await cluster.MustPutAsync(0, "key", "applied");
+        for (int at = 1; at < 3; at++) await cluster.KillAsync(at);
+        int CountFiles() => Directory.GetFiles(Path.Combine(cluster.DirectoryOf(0), "snapshots")).Length;
+        int filesBefore = CountFiles();
+
+        // Term zero is over, so consensus refuses this snapshot of an empty store.
+        var metadata = new SnapshotMetadata(new LogIndex(1000), new Term(1), default, Raft.Membership.Of(1, 2, 3));
+        await SendEmptySnapshotAsync(cluster, new InstallSnapshot(LocalCluster.IdOf(1), LocalCluster.IdOf(0), Term.Zero, metadata));
+        Assert.Equal(filesBefore + 1, CountFiles());
+        await cluster.KillAsync(0);
+
+        var options = new QueenOptions { Disk = cluster.DiskOf(0), Cluster = new ClusterId(0xBEE), Self = LocalCluster.IdOf(0) };
+        QueenRecovery.KeepOnly(options, new WallTime(DateTime.UtcNow.Ticks));
+        await cluster.StartMemberAsync(0);
+        Assert.Equal("applied", await cluster.ReadAsync(0, "key"));
+    }
+
+    /// <summary>Returns when the first member has read all frames and closed the connection.</summary>
+    private static async Task SendEmptySnapshotAsync(LocalCluster cluster, InstallSnapshot install)
+    {
+        ArrayBufferWriter<byte> head = new(), frames = new();
+        RaftCodec.Write(install, head);
+        var hello = new PeerHello(new ClusterId(0xBEE), install.From, install.To, PeerLane.Bulk, "");
+        PeerFrame.Write(frames, PeerFrameKind.Hello, hello.Encode());
+        PeerFrame.Write(frames, PeerFrameKind.SnapshotBegin, head.WrittenSpan);
+        foreach (ReadOnlyMemory<byte> chunk in EmptyStoreAt(install.Snapshot).Export())
+        {
+            PeerFrame.Write(frames, PeerFrameKind.SnapshotChunk, chunk.Span);
+        }
+        PeerFrame.Write(frames, PeerFrameKind.SnapshotEnd, []);
+
+        using var client = new TcpClient();
+        await client.ConnectAsync(cluster.EndPointOf(0));
+        NetworkStream stream = client.GetStream();
+        await stream.WriteAsync(frames.WrittenMemory);
+        client.Client.Shutdown(SocketShutdown.Send);
+        await stream.CopyToAsync(Stream.Null).WaitAsync(Poll.Limit);
+    }
+
+    private static StoreSnapshot EmptyStoreAt(SnapshotMetadata end)
+    {
+        var store = new KeyValueStore();
+        for (LogIndex index = new(1); index <= end.Index; index = index.Next) store.Apply(index, end.Term, end.Stamp, default);
+        return store.Snapshot();
     }
 
     private sealed class ChunkCount
