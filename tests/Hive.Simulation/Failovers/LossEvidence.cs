@@ -72,14 +72,15 @@ internal sealed class LossEvidence(PodsWorld world)
     }
 
     /// <summary>True if the record or a standby that the leader hears knows some of the writes which a primary is missing.</summary>
-    public bool HasWitness(SimDrone primary, string folder, BigInteger missing)
+    /// <param name="record">The record under which the primary used its copy. Null for the present one.</param>
+    public bool HasWitness(SimDrone primary, string folder, BigInteger missing, StandbyRecord? record = null)
     {
         // A machine that resumes within its session goes on until the leader has heard it.
         bool isUnheard = _resumedAt.TryGetValue(primary, out TimeSpan resumed) && (Now - resumed < ReportLasts || !IsHeard(primary));
         if (isUnheard) return false;
 
         PersistentVolume volume = world.Witness.View.All<PersistentVolume>().First(one => LocalStorage.FolderOf(one.Value) == folder).Value;
-        StandbyRecord record = StandbyStorage.RecordOf(volume)!;
+        record ??= StandbyStorage.RecordOf(volume)!;
         BigInteger recorded = record.Reached is { } reached ? world.Replicas!.LedgerOf(folder).Snapshots[reached.Snapshot] : 0;
         if (!(recorded & missing).IsZero) return true;
         if (record.Standby is null || world.Names.HolderOf(record.Standby) is not { } standby || !IsHeard(standby)) return false;

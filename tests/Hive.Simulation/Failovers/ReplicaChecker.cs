@@ -119,11 +119,12 @@ internal sealed class ReplicaChecker
     }
 
     /// <summary>A node treats its copy as the present data. If nothing can tell that the copy went back, the loss is excused.</summary>
-    public void Uses(SimDrone drone, string folder, BigInteger files)
+    /// <param name="record">The record under which the node did that. Null for the present one.</param>
+    public void Uses(SimDrone drone, string folder, BigInteger files, StandbyRecord? record = null)
     {
         WriteLedger ledger = LedgerOf(folder);
         BigInteger missing = ledger.Seen & ~files & Evidence.WritesBeforeRestore(drone);
-        if (missing.IsZero || Evidence.HasWitness(drone, folder, missing)) return;
+        if (missing.IsZero || Evidence.HasWitness(drone, folder, missing, record)) return;
         _world.Note($"checker: no running machine can tell that {folder} on {drone} went back");
         ledger.Forget(missing);
     }
@@ -256,6 +257,10 @@ internal sealed class ReplicaChecker
         else
         {
             Moves++;
+
+            // An idle primary hands over its last snapshot, and so uses its copy without a new draft.
+            SimDrone? sender = _world.Names.HolderOf(old.Primary);
+            if (sender is not null && next.Final is { } final) Uses(sender, ledger.Folder, ledger.Snapshots[final], old);
         }
     }
 
