@@ -46,6 +46,19 @@ public sealed class PrimaryPlannerTests
     }
 
     [Fact]
+    public void Restored_partners_stay_together_if_a_node_remembers_the_failover_of_only_one()
+    {
+        StandbyRecord remembered = Plan(Volume(Data, null, Copy(1, 2)), Volume(Log, null, Copy(1, 2)))[0];
+        VolumeStanding data = Volume(Data with { IsUnconfirmed = true }, null, Copy(1, 2) with { Record = remembered });
+        VolumeStanding log = Volume(Log with { IsUnconfirmed = true }, null, Copy(1, 2, 3) with { Record = Log });
+
+        StandbyRecord[] next = Plan(data, log);
+
+        Assert.All(next, record => Assert.Equal(("b", At(2), true), (record.Primary, record.Base, record.IsUnconfirmed)));
+        Assert.Equal("a", next[1].LastFailover!.From);
+    }
+
+    [Fact]
     public void Partners_without_a_common_moment_wait_for_a_user()
     {
         StandbyRecord next = Plan(Volume(Data, null, Copy(3)), Volume(Log, null, Copy(2)))[0];

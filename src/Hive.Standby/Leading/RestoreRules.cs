@@ -38,7 +38,7 @@ public static class RestoreRules
     internal static StandbyRecord[]? Confirm(VolumeGroup group)
     {
         StandbyRecord[]? adopted = group.TryEach(volume => FollowNewer(volume, group) ?? FollowPartner(volume, group));
-        if (adopted is not null) return [.. adopted.Select(record => record.WithoutConsent())];
+        if (adopted is not null) return [.. KeepTogether(adopted, group).Select(record => record.WithoutConsent())];
 
         if (!IsProvenOrAccepted(group) || FindNodeWithOldPod(group) is not null) return null;
         return group.TryEach(volume => volume.Record.IsUnconfirmed ? Confirm(volume, group) : null);
@@ -103,6 +103,26 @@ public static class RestoreRules
             if (own is not null) return Adopt(own with { Serial = volume.Record.Serial + 1 }, volume, group);
         }
         return null;
+    }
+
+    /// <summary>
+    /// Partners change their primary in one write, but a node with a full disk may have stored only one of
+    /// their records. The other volumes then repeat the forgotten change, from the same moment.
+    /// </summary>
+    private static IEnumerable<StandbyRecord> KeepTogether(StandbyRecord[] adopted, VolumeGroup group)
+    {
+        bool HasMovedOn(StandbyRecord record, int at) =>
+            record.Primary != group.PrimaryNode.Name && record.Epoch > group.Volumes[at].Record.Epoch;
+
+        if (adopted.Where(HasMovedOn).FirstOrDefault() is not { Base: { } moment } moved) return adopted;
+        return adopted.Zip(group.Volumes, (record, volume) =>
+        {
+            bool staysBehind = record.Primary == group.PrimaryNode.Name && moved.Partners.Contains(volume.Name);
+            var standing = new VolumeStanding(volume.Name, record with { IsUnconfirmed = false }, volume.Reports, volume.Watch);
+            SnapshotId? start = standing.SnapshotsOn(moved.Primary).LastOrDefault(moment.SharesMomentWith);
+            if (!staysBehind || start is null) return record;
+            return Epochs.AfterFailover(standing, moved.Primary, start, group.UnixSeconds) with { IsUnconfirmed = true };
+        });
     }
 
     private static StandbyRecord Confirm(VolumeStanding volume, VolumeGroup group)
