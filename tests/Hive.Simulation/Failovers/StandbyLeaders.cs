@@ -20,6 +20,9 @@ internal sealed class StandbyLeaders(PodsWorld world, SimRandom random) : IStand
 
     private readonly DronePorts _ports = new(world, random.Fork());
     private readonly SortedDictionary<string, ReplicaAnswer?> _lastAnswers = new(StringComparer.Ordinal);
+
+    /// <summary>Queens that go back use a term again. Its former keeper has ended with their processes.</summary>
+    private readonly Dictionary<Term, StandbyKeeper> _keepers = [];
     private ApiServer? _api;
     private Term? _led;
 
@@ -56,6 +59,7 @@ internal sealed class StandbyLeaders(PodsWorld world, SimRandom random) : IStand
         ReplicaAnswer? answer = await CallAsync();
         Messages += orders.Length + (answer?.Replicas.Count ?? 0);
         _lastAnswers[drone.Node] = answer;
+        if (world.Trace.Prints) world.Note($"{drone.Node} reports {Describe(answer)}");
         if (answer is null) return null;
         return answer with { Replicas = answer.Replicas.ToDictionary(pair => pair.Key, pair => Mutate(pair.Value)) };
     }
@@ -63,6 +67,10 @@ internal sealed class StandbyLeaders(PodsWorld world, SimRandom random) : IStand
     public Task<SnapshotId?> TrySnapshotAsync(DroneAddress primary, string folder, CancellationToken cancellation) => _ports.TryCallAsync(
         primary.Host, IsReached, SnapshotTimeout,
         volumes => volumes.Find(folder)?.TrySnapshotAsync(cancellation) ?? Task.FromResult<SnapshotId?>(null));
+
+    /// <summary>Shortens each record to its serial, because the trace has the records already.</summary>
+    private static string Describe(ReplicaAnswer? answer) => answer is null ? "nothing" : string.Join("; ", answer.Replicas.Select(
+        one => $"{one.Key} under {one.Value.Record?.Serial}: {StandbyJson.Write(one.Value with { Record = null })}"));
 
     /// <summary>A drone refuses the calls of another epoch.</summary>
     private bool IsReached(SimDrone drone) => !drone.IsCutOff && !drone.IsClosedToLeader && drone.Disk.History.Epoch == world.Log.Epoch;
@@ -85,7 +93,8 @@ internal sealed class StandbyLeaders(PodsWorld world, SimRandom random) : IStand
         var keeper = new StandbyKeeper(Services, term, LoopRun.Unsupervised(world.Time, CancellationToken.None));
         int deposedRounds = world.Has(Faults.DeposedWrites) ? random.Between(1, 10) : 1;
         ApiServer api = world.Api;
-        while (deposedRounds > 0 && !world.AreQueensAway && api == world.Api)
+        _keepers[term] = keeper;
+        while (deposedRounds > 0 && !world.AreQueensAway && api == world.Api && _keepers[term] == keeper)
         {
             await keeper.TryRoundAsync();
             await world.Time.After(keeper.Pause);
