@@ -12,7 +12,8 @@ internal static class TerminationMessage
 
     public static string Read(string? path)
     {
-        if (path is null) return "";
+        // The file of a finished pod is gone, and an exception for each of them would slow every listing.
+        if (!File.Exists(path)) return "";
         try
         {
             using FileStream file = SystemFile.Open(path);
