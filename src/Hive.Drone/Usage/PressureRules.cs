@@ -44,7 +44,12 @@ public static class PressureRules
     private const int DiskShare = 20;
     private const long MaxInodes = 100_000, MaxProcessIds = 10_000;
     private const long MaxImageDisk = 10L << 30;
-    private const int ImageDiskPercent = 15;
+
+    /// <summary>
+    /// Spare files fill a disk up to this line, and then keep it there. So the line must lie above the
+    /// reserve of backups, which is 15 %, and above the warning of a nearly full disk, which is 20 %.
+    /// </summary>
+    private const int ImageDiskPercent = 25;
 
     /// <summary>
     /// A shortage ends only at this percentage of the threshold, so that it does not start and end

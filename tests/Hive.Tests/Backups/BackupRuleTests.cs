@@ -179,6 +179,20 @@ public sealed class BackupRuleTests
         fits, VerifiedSnapshot.Shortage(new DiskSpace(0, diskMib << 20, freeMib << 20, freeMib << 20, 0, 0), snapshotMib << 20) is null);
 
     [Theory]
+    [InlineData(1)]
+    [InlineData(8)]
+    [InlineData(32)]
+    [InlineData(500)]
+    public void Disk_that_spare_files_have_filled_takes_a_snapshot_and_gets_no_warning(long gibibytes)
+    {
+        long bytes = gibibytes << 30;
+        long free = Drone.Usage.PressureRules.MissingImageRoom(new Drone.Usage.NodeCapacity(0, bytes, DiskAvailable: 0));
+
+        Assert.Null(VerifiedSnapshot.Shortage(new DiskSpace(0, bytes, free, free, 0, 0), free / 4));
+        Assert.Null(Diagnoses.Vitals.OfDisk("here", bytes, free).Severity);
+    }
+
+    [Theory]
     [InlineData("""["/app", "flush"]""", "/app|flush")]
     [InlineData("[ -e /x ] && sync", "/bin/sh|-c|[ -e /x ] && sync")]
     [InlineData("true", "/bin/sh|-c|true")]
