@@ -9,14 +9,13 @@ namespace Hive.Drone.Runtimes;
 /// </summary>
 internal static class EngineLayers
 {
-    public static async Task<OrderOutcome> EmptyAsync(IContainerRuntime engine, IEnumerable<string> ended, CancellationToken cancellation)
+    public static async Task EmptyAsync(IContainerRuntime engine, ObservedPod pod, CancellationToken cancellation)
     {
-        foreach (string runtimeId in ended)
+        foreach (ObservedContainer ended in pod.Containers.Where(container => container.Phase == ContainerPhase.Exited))
         {
-            ContainerPaths? paths = await engine.FindPathsAsync(runtimeId, cancellation);
+            ContainerPaths? paths = await engine.FindPathsAsync(ended.RuntimeId, cancellation);
             if (Directory.Exists(paths?.Layer)) TryEmpty(paths.Layer);
         }
-        return OrderOutcome.Done;
     }
 
     private static void TryEmpty(string layer)

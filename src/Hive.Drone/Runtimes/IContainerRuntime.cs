@@ -107,9 +107,12 @@ public interface IContainerRuntime : IImageSource, IFeatureSource, IAsyncDisposa
     /// Frees the namespaces, mounts, cgroups and written files of a pod that will never run again. Its
     /// containers stay listed, with their logs. An engine has freed all but the files when it stopped them.
     /// </summary>
-    /// <param name="ended">The ids of the pod's containers that have ended.</param>
-    Task<OrderOutcome> ReleaseAsync(PodUid pod, IEnumerable<string> ended, CancellationToken cancellation) =>
-        EngineLayers.EmptyAsync(this, ended, cancellation);
+    /// <param name="seen">The last observation of the pod.</param>
+    async Task<OrderOutcome> ReleaseAsync(ObservedPod seen, CancellationToken cancellation)
+    {
+        await EngineLayers.EmptyAsync(this, seen, cancellation);
+        return OrderOutcome.Done;
+    }
 
     /// <summary>Removes a stopped container or sandbox. Returns Done if there is none.</summary>
     Task<OrderOutcome> RemoveAsync(string runtimeId, CancellationToken cancellation);

@@ -79,11 +79,9 @@ internal sealed class OrderCarrier(
 
     private async Task<OrderOutcome> CleanUpAsync(Order.CleanUp order, CancellationToken cancellation)
     {
-        IEnumerable<string> ended = sandboxes.Pods().Where(pod => pod.Uid == order.Pod)
-            .SelectMany(pod => pod.Observed?.Containers ?? [])
-            .Where(container => container.Phase == ContainerPhase.Exited)
-            .Select(container => container.RuntimeId);
-        OrderOutcome released = order.KeepsFiles ? OrderOutcome.Done : await runtime.ReleaseAsync(order.Pod, ended, cancellation);
+        ObservedPod? seen = sandboxes.Pods().FirstOrDefault(pod => pod.Uid == order.Pod)?.Observed;
+        seen ??= ObservedPod.Absent(order.Pod, "", "", asOf: 0);
+        OrderOutcome released = order.KeepsFiles ? OrderOutcome.Done : await runtime.ReleaseAsync(seen, cancellation);
         if (released.Result != OrderResult.Done) return released;
         ControlGroups.RemoveForPod(runtime.ControlGroup, order.Pod);
         return await volumes.CleanUpAsync(order, cancellation);

@@ -249,8 +249,7 @@ public sealed class ProcessRuntime : IContainerRuntime
         return ended ? OrderOutcome.Done : OrderOutcome.Retry("", $"process {pids.Child} cannot be killed");
     }
 
-    public Task<OrderOutcome> ReleaseAsync(PodUid pod, IEnumerable<string> ended, CancellationToken cancellation) =>
-        _pods.ReleaseAsync(pod, cancellation);
+    public Task<OrderOutcome> ReleaseAsync(ObservedPod seen, CancellationToken cancellation) => _pods.ReleaseAsync(seen.Uid, cancellation);
 
     public Task<OrderOutcome> RemoveAsync(string runtimeId, CancellationToken cancellation) =>
         ContainerId.TryParse(runtimeId, out ContainerId id) ? _pods.RemoveAsync(id, cancellation) : Task.FromResult(OrderOutcome.Done);

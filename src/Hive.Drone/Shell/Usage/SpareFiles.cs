@@ -25,6 +25,9 @@ internal sealed class SpareFiles(
     /// <summary>Docker with containerd's image store does not tell where the files of an ended container are.</summary>
     private const long UnknownLayerBytes = 10L << 30;
 
+    /// <summary>The runtime's own files of a container. Docker has about 30, which count when inodes are short.</summary>
+    private const long RecordBytes = 128 << 10;
+
     private const string LogsRemoved = "The node was low on disk space, and has removed the containers and logs of this finished pod.";
     private static readonly TimeSpan RemovalTimeout = TimeSpan.FromSeconds(10), RemovalPoll = TimeSpan.FromMilliseconds(50);
 
@@ -70,13 +73,18 @@ internal sealed class SpareFiles(
 
     private Spare[] ListFinishedPods(ulong device)
     {
-        long Estimate(PodView pod) => census.UseOf(pod, device).Bytes + (IsDocker && census.HasUnknownLayer(pod) ? UnknownLayerBytes : 0);
-        long Measure(PodView pod) => _finishedBytes.TryGetValue(pod.Uid, out long known) ? known : Estimate(pod);
+        long Measure(PodView pod) => _finishedBytes.TryGetValue(pod.Uid, out long known) ? known : EstimateBytes(pod, device);
         Spare OfPod(PodUid uid) => new(uid.Value, _finishedBytes[uid], stop => RemoveContainersAsync(pod => pod.Uid == uid, stop));
 
         PodView[] finished = [.. loop.View.Where(KeepsContainers)];
         _finishedBytes = finished.ToDictionary(pod => pod.Uid, Measure);
         return [.. finished.OrderBy(pod => pod.Observed!.Containers.Max(one => one.FinishedAt?.Ticks)).Select(pod => OfPod(pod.Uid))];
+    }
+
+    private long EstimateBytes(PodView pod, ulong device)
+    {
+        if (IsDocker && census.HasUnknownLayer(pod)) return UnknownLayerBytes;
+        return census.UseOf(pod, device).Bytes + (pod.Observed!.Containers.Length * RecordBytes);
     }
 
     /// <summary>Waits for the removal, because the caller measures the disk next.</summary>
