@@ -63,13 +63,17 @@ internal sealed class AgingMachine : IDisposable
         if (!answer.Ok) throw new InvalidOperationException($"{path} is not deleted: {answer.Message}");
     }
 
-    public async Task<long> CountKeysAsync()
+    /// <summary>kubectl has the true time, so it works only until the queen has renewed its certificate.</summary>
+    public Task<ToolResult> KubectlAsync(string? input, params string[] words) => _rack.KubectlAsync(input, words);
+
+    public async Task<string[]> ListKeysAsync()
     {
-        const string AllKeys = """{"key": "AA==", "range_end": "AA==", "count_only": true}""";
+        const string AllKeys = """{"key": "AA==", "range_end": "AA==", "keys_only": true}""";
         using var request = new StringContent(AllKeys, Encoding.UTF8);
         using HttpResponseMessage answer = await _store.PostAsync($"https://{Address}:{Rack.EtcdPort}/v3/kv/range", request, Cancellation);
         string text = await answer.EnsureSuccessStatusCode().Content.ReadAsStringAsync(Cancellation);
-        return long.Parse($"{JsonNode.Parse(text)!["count"]}", System.Globalization.CultureInfo.InvariantCulture);
+        IEnumerable<byte[]> keys = JsonNode.Parse(text)!["kvs"]!.AsArray().Select(pair => Convert.FromBase64String($"{pair!["key"]}"));
+        return [.. keys.Select(Encoding.UTF8.GetString)];
     }
 
     public void Dispose()

@@ -114,7 +114,7 @@ internal sealed class Chores(AgingMachine cluster, int staying)
         foreach (string name in names) await cluster.Client.UntilGoneAsync($"{Pods}/{name}");
     }
 
-    private static string SpecOf(string script, string restart, string volumes = "[]")
+    public static string SpecOf(string script, string restart, string volumes = "[]")
     {
         IEnumerable<string> names = JsonNode.Parse(volumes)!.AsArray().Select(volume => $"{volume!["name"]}");
         string mounts = string.Join(',', names.Select(name => $$"""{"name": "{{name}}", "mountPath": "/{{name}}"}"""));

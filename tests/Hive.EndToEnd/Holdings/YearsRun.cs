@@ -17,7 +17,7 @@ internal sealed class YearsRun(BedContext context) : TestBed
     private const int PodsThatFillAll = 10_000;
 
     /// <summary>With fewer counts, a quarter of the run would not have each step.</summary>
-    private static readonly int FewestCounts = 4 * (YearStep.All.Count - 1);
+    private static readonly int FewestCounts = 4 * YearStep.All.Count(step => step.IsDrawn);
 
     /// <summary>The usual run then has ten years.</summary>
     private static readonly TimeSpan RoundTakes = TimeSpan.FromDays(13);
@@ -33,6 +33,8 @@ internal sealed class YearsRun(BedContext context) : TestBed
     private AgingMachine? _cluster;
 
     public Chores Chores { get; private set; } = null!;
+
+    public Shortages Shortages => new(Cluster);
 
     public int PodsOfStep => context.Call.Get(YearsSuite.Pods) ?? UsualPods;
 
@@ -111,6 +113,8 @@ internal sealed class YearsRun(BedContext context) : TestBed
         string rules = (await Cluster.Machine.RunAsync("nft list ruleset")).Must().Output;
         (long queenKibibytes, long queenFiles) = await MeasureAsync(Path.Combine(Cluster.Machine.Disk, SiteCluster.Queen));
         (long droneKibibytes, long droneFiles) = await MeasureAsync(node.DroneFolder);
+        string[] keys = await Cluster.ListKeysAsync();
+        HoldingTable.MustCover(keys);
         return
         [
             new("rules", rules.Count('\n')),
@@ -123,7 +127,7 @@ internal sealed class YearsRun(BedContext context) : TestBed
             new("KiB of the queen", queenKibibytes) { FillsSlowly = true },
             new("KiB of the drone", droneKibibytes) { FillsSlowly = true },
             new("files", queenFiles + droneFiles) { FillsSlowly = true },
-            new("stored keys", await Cluster.CountKeysAsync()) { FillsSlowly = true },
+            new("stored keys", keys.Length) { FillsSlowly = true },
         ];
     }
 

@@ -6,8 +6,19 @@ namespace Hive.EndToEnd.Holdings;
 
 internal sealed record YearStep(string Name, Func<YearsRun, Random, Task> RunAsync) : Step(Name)
 {
+    public static YearStep RestartQueen { get; } =
+        new("restart-queen", (run, _) => run.Chores.RestartAsync(Trouble.QueenStopped)) { IsDrawn = false };
+
+    /// <summary>These run once, before all others.</summary>
+    public static IReadOnlyList<YearStep> First { get; } =
+    [
+        new("confined-editor", (run, _) => run.Shortages.LeaveFinishedPodsAsync(run.TakeCensusAsync)) { IsDrawn = false },
+        new("no-free-address", (run, _) => run.Shortages.TakeAllAddressesAsync()) { IsDrawn = false },
+    ];
+
     public static IReadOnlyList<YearStep> All { get; } =
     [
+        .. First,
         new("short-pods", (run, _) => run.Chores.RunShortPodsAsync(run.PodsOfStep)),
         new("scratch-volumes", (run, _) => run.Chores.UseScratchVolumesAsync()),
         new("release", (run, random) => run.Chores.ReleaseAsync(random)),
@@ -15,7 +26,7 @@ internal sealed record YearStep(string Name, Func<YearsRun, Random, Task> RunAsy
         new("backup", (run, _) => run.Chores.BackUpAsync()),
         new("restart-drone", (run, _) => run.RestartDroneAsync()),
         new("kill-drone-in-removal", (run, _) => run.Chores.KillDroneInRemovalAsync()),
-        new("restart-queen", (run, _) => run.Chores.RestartAsync(Trouble.QueenStopped)) { IsDrawn = false },
+        RestartQueen,
     ];
 }
 
@@ -42,8 +53,11 @@ internal sealed class YearsSuite() : SeededSuite("years", "ten years of one smal
     {
         int passes = call.Get(Passes) ?? UsualPasses;
         IEnumerable<Round[]> drawn = Draws.InTurn(call.DrawnSteps, call.Seed).Chunk(call.DrawnSteps.Length).Take(passes);
-        var restart = new Round(new Move(YearStep.All.Single(step => !step.IsDrawn), call.Seed));
-        return drawn.SelectMany((pass, number) => number < passes / 4 ? pass.Append(restart) : pass);
+        Round RoundOf(YearStep step) => new(new Move(step, call.Seed));
+
+        Round restart = RoundOf(YearStep.RestartQueen);
+        IEnumerable<Round> later = drawn.SelectMany((pass, number) => number < passes / 4 ? pass.Append(restart) : pass);
+        return YearStep.First.Select(RoundOf).Concat(later);
     }
 
     public override TestBed CreateBed(BedContext context) => new YearsRun(context);

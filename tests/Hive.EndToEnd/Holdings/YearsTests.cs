@@ -13,6 +13,6 @@ public sealed class YearsTests(ITestOutputHelper output)
 
         int moves = await SuiteRun.MustPassAsync(new YearsSuite(), Words, output.WriteLine);
 
-        Assert.Equal(YearStep.All.Count(step => step.IsDrawn), moves);
+        Assert.Equal(YearStep.First.Count + YearStep.All.Count(step => step.IsDrawn), moves);
     }
 }
