@@ -18,12 +18,6 @@ public sealed record ProgramCall(ProcessStartInfo Start, TimeSpan Deadline)
 
     public string Input { get; init; } = "";
 
-    /// <summary>
-    /// If true, the deadline kills each child before its parent. An orphan in a container would stay a
-    /// zombie, because the first process of many images reaps none.
-    /// </summary>
-    public bool KillsChildrenFirst { get; init; }
-
     /// <summary>If set, gets the pieces of both outputs, one at a time. The result then has no output.</summary>
     public Action<string>? Print { get; init; }
 }

@@ -61,7 +61,6 @@ public static class ProgramRunner
         }
         catch (OperationCanceledException)
         {
-            if (call.KillsChildrenFirst && !process.HasExited) await ProcessDescendants.KillFromLeavesAsync(process.Id);
             process.Kill(entireProcessTree: true);
             using var timeout = new CancellationTokenSource(KillTimeout);
             await process.WaitForExitAsync(timeout.Token);

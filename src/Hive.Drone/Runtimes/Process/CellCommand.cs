@@ -14,7 +14,6 @@ internal static class CellCommand
         var output = new StringBuilder();
         var call = new ProgramCall(program, arguments, timeout)
         {
-            KillsChildrenFirst = true,
             Print = text =>
             {
                 if (output.Length < LongestOutput) output.Append(text);
