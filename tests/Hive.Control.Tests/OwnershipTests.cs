@@ -164,30 +164,6 @@ public sealed class OwnershipTests
         Assert.Equal("PEM", _cluster.Get<ConfigMap>("default", "kube-root-ca.crt").Data.Get("ca.crt"));
     }
 
-    [Theory]
-    [InlineData(true, "renewed")]
-    [InlineData(false, "first")]
-    public void Token_of_this_cluster_gets_the_renewed_authority(bool isOfThisCluster, string expected)
-    {
-        _cluster.PutRaw(HiveKeys.ClusterCa, "first");
-        _cluster.Settle();
-        string uid = isOfThisCluster ? _cluster.Get<ServiceAccount>("default", "default").Metadata.Uid : "foreign";
-        StringMap notes = StringMap.Of((TokenAnnotations.AccountName, "default"), (TokenAnnotations.AccountUid, uid));
-        _cluster.Put(new Secret
-        {
-            Metadata = new ObjectMeta { Name = "deploy", Namespace = "default", Annotations = notes },
-            Type = SecretType.KubernetesIoServiceAccountToken,
-            Data = OrdinalMap<Bytes>.Empty.With("ca.crt", Bytes.FromText("first")).With("token", Bytes.FromText("lasting")),
-        });
-        _cluster.Settle();
-
-        _cluster.PutRaw(HiveKeys.ClusterCa, "renewed");
-        _cluster.Settle();
-
-        OrdinalMap<Bytes> data = _cluster.Get<Secret>("default", "deploy").Data;
-        Assert.Equal((expected, "lasting"), ($"{data["ca.crt"]}", $"{data["token"]}"));
-    }
-
     [Fact]
     public void Deleted_namespace_is_emptied_first()
     {

@@ -12,8 +12,8 @@ namespace Hive.Api.Admission;
 public sealed class TokenSecrets(ServiceAccountTokens tokens, Func<string> readAuthorityPem) : IAdmissionRule
 {
     private const string TokenKey = "token";
-    private const string AccountName = TokenAnnotations.AccountName;
-    private const string AccountUid = TokenAnnotations.AccountUid;
+    private const string AccountName = "kubernetes.io/service-account.name";
+    private const string AccountUid = "kubernetes.io/service-account.uid";
     private static readonly string[] FilledKeys = [TokenKey, "ca.crt", "namespace"];
 
     public Status? Admit(AdmissionCall call)

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Hive.Admission;
 using Hive.Objects;
 
@@ -52,7 +54,7 @@ public sealed class NamespaceContentsController : IController
         if (view.Find<TextRecord>(Certificate) is { } certificate)
         {
             KeepCertificate(view, plan, key.Name, certificate.Value.Text);
-            KeepCertificateOfTokens(view, plan, key.Name, Bytes.FromText(certificate.Value.Text));
+            KeepCertificateOfTokens(view, plan, key.Name, certificate.Value.Text);
         }
         if (plan.Count > 0) plan.Pin(ns.Key);
         return plan.Build();
@@ -76,28 +78,36 @@ public sealed class NamespaceContentsController : IController
         }
     }
 
-    private static void KeepCertificateOfTokens(IView view, PlanBuilder plan, string ns, Bytes pem)
+    private static void KeepCertificateOfTokens(IView view, PlanBuilder plan, string ns, string pem)
     {
         plan.Writer = ControllerWriter.Shared;
         foreach (Stored<Secret> stored in view.All<Secret>(ns).Where(IsToken))
         {
             Secret secret = stored.Value;
-            bool isOutdated = secret.Data.TryGetValue(CertificateFile, out Bytes present) && !present.Equals(pem);
-            if (!isOutdated || secret.Immutable == true || !IsOfThisCluster(view, secret)) continue;
+            bool isOutdated = secret.Data.TryGetValue(CertificateFile, out Bytes present) && IsEarlierCopy($"{present}", pem);
+            if (!isOutdated || secret.Immutable == true) continue;
             if (!plan.HasRoomOrLooksAgain()) return;
-            plan.Replace(stored, secret with { Data = secret.Data.With(CertificateFile, pem) });
+            plan.Replace(stored, secret with { Data = secret.Data.With(CertificateFile, Bytes.FromText(pem)) });
         }
     }
 
     private static bool IsToken(Stored? record) =>
         record is { IsTerminating: false, Outline: Secret { Type: SecretType.KubernetesIoServiceAccountToken } };
 
-    /// <summary>The token of another cluster needs that cluster's CA.</summary>
-    private static bool IsOfThisCluster(IView view, Secret token)
+    /// <summary>False for another CA or a larger bundle, which a user has put into the Secret.</summary>
+    private static bool IsEarlierCopy(string present, string pem)
     {
-        StringMap notes = token.Metadata.Annotations;
-        string name = notes.Get(TokenAnnotations.AccountName) ?? "";
-        return view.Find<ServiceAccount>(token.Metadata.Namespace, name) is { } account
-            && account.Uid == notes.Get(TokenAnnotations.AccountUid);
+        const string Begin = "-----BEGIN ";
+        if (present == pem || present.AsSpan().Count(Begin) > pem.AsSpan().Count(Begin)) return false;
+        try
+        {
+            using X509Certificate2 earlier = X509Certificate2.CreateFromPem(present), renewed = X509Certificate2.CreateFromPem(pem);
+            return earlier.GetPublicKeyString() == renewed.GetPublicKeyString() && earlier.NotAfter <= renewed.NotAfter;
+        }
+        catch (CryptographicException)
+        {
+            // The text is no certificate, so it is not Hive's.
+            return false;
+        }
     }
 }
