@@ -165,7 +165,7 @@ internal static class ClusterCertificates
         return AuthorityRenewal.IsDue(authority, now);
     }
 
-    /// <summary>Signs the authority's key again. Returns false if its certificate already ends later than a new one would.</summary>
+    /// <summary>Signs the authority's key again. Returns false if its certificate already covers the time of a new one.</summary>
     public static bool RenewAuthority(CertificateFolder folder, DateTimeOffset now)
     {
         using CertificateAuthority authority = folder.LoadAuthorityWithKey();

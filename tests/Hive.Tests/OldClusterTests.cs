@@ -54,6 +54,25 @@ public sealed class OldClusterTests
     }
 
     [Fact]
+    public async Task Printed_remedy_mends_a_cluster_that_was_founded_with_a_clock_that_was_ahead()
+    {
+        await using TestCluster cluster = await TestCluster.CreateAsync(Tool.Hive, [], queens: 1, drones: 1);
+        Directory.Delete(cluster.Pki, recursive: true);
+        Found(cluster, DateTimeOffset.UtcNow.AddDays(400));
+        cluster.Start("queen-1");
+        await Poll.UntilAsync(() => cluster.Printed("queen-1", "log").Contains("is announced", StringComparison.Ordinal), "the queen runs");
+        Assert.Contains("hive certs --renew-authority", await DoctorAsync(cluster), StringComparison.Ordinal);
+
+        (await Tool.RunAsync(Tool.Hive, ["certs", "--renew-authority", "--cluster", FileOf(cluster)])).Must();
+        await cluster.StopAsync("queen-1");
+        cluster.Start("queen-1");
+
+        await cluster.UntilServingAsync("queen-1");
+        (await cluster.KubectlAsync("get", "namespaces")).Must();
+        Assert.Contains("are valid, and none expires soon", await DoctorAsync(cluster), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Drone_that_was_off_for_fourteen_months_is_named_with_its_certificate()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(queens: 1, drones: 1, nodeTimeout: "4s");

@@ -40,13 +40,17 @@ public static class AuthorityRenewal
         return one is not null && other is not null && AreOfOneAuthority(one, other);
     }
 
-    /// <summary>True if the offered certificate renews the present one: the same key has signed it, and it ends later.</summary>
+    /// <summary>
+    /// True if the offered certificate renews the present one: the same key has signed it, and it ends
+    /// later. With the same end, the earlier start wins.
+    /// </summary>
     public static bool Renews(string offeredPem, string presentPem)
     {
         using X509Certificate2? offered = TryRead(offeredPem);
         using X509Certificate2? present = TryRead(presentPem);
         if (offered is null || present is null) return false;
-        if (offered.NotAfter <= present.NotAfter) return false;
+        bool startsEarlier = offered.NotAfter == present.NotAfter && offered.NotBefore < present.NotBefore;
+        if (offered.NotAfter <= present.NotAfter && !startsEarlier) return false;
         return AreOfOneAuthority(offered, present) && CertificateSignature.IsValid(offered, signer: present);
     }
 

@@ -146,8 +146,8 @@ public sealed class CertificateAuthority : IDisposable
     }
 
     /// <summary>
-    /// Returns the authority's certificate with a later end, as PEM. Its start stays, so that a renewal
-    /// by a clock that is ahead does no harm.
+    /// Returns a certificate of the authority that is valid from now on for a lifetime, as PEM. It also
+    /// covers the time of the present one, so that a renewal by a wrong clock does no harm.
     /// </summary>
     public string Renew(DateTimeOffset now)
     {
@@ -158,7 +158,9 @@ public sealed class CertificateAuthority : IDisposable
         foreach (X509Extension extension in kept) request.CertificateExtensions.Add(extension);
 
         byte[] serial = RandomNumberGenerator.GetBytes(16);
-        using X509Certificate2 renewed = Create(request, _certificate.NotBefore, now + AuthorityLifetime, serial);
+        DateTimeOffset start = IsYoungerThan(now) ? now - CertificateLife.ClockSkew : _certificate.NotBefore;
+        DateTimeOffset end = now + AuthorityLifetime > _certificate.NotAfter ? now + AuthorityLifetime : _certificate.NotAfter;
+        using X509Certificate2 renewed = Create(request, start, end, serial);
         return renewed.ExportCertificatePem();
     }
 

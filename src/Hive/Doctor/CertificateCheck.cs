@@ -24,14 +24,18 @@ internal sealed class CertificateCheck : ICheck
     }
 
     /// <summary>
-    /// False if no program checks the certificate's dates. Tokens are checked by the key alone, and only
-    /// other programs than Hive check the authority's dates. They find it beside the administrator's certificate.
+    /// False if no program checks the certificate's dates. Tokens are checked by the key alone. Only clients
+    /// such as kubectl check the CA's dates, and they use this folder only if it has the administrator's certificate.
     /// </summary>
     private static bool DoDatesCount(string file, CertificateFolder folder)
     {
         if (file == folder.CertificateFile(ClusterCertificates.ServiceAccounts)) return false;
         return file != folder.AuthorityFile || folder.Has(ClusterCertificates.Admin);
     }
+
+    private static Finding NotValidYet(string name, X509Certificate2 certificate) => new(
+        "certificates", Verdict.Bad, $"{name} is valid only from {certificate.NotBefore.ToUniversalTime():u}",
+        "set this machine's clock. If it is right, run `hive certs --renew-authority` on a queen that has ca.key, and restart that queen");
 
     private static Finding? Judge(string file, CertificateFolder folder)
     {
@@ -40,6 +44,7 @@ internal sealed class CertificateCheck : ICheck
         {
             using X509Certificate2 certificate = X509Certificate2.CreateFromPem(SystemFile.ReadText(file));
             if (!DoDatesCount(file, folder)) return null;
+            if (CertificateLife.IsEarly(certificate, DateTimeOffset.UtcNow)) return NotValidYet(name, certificate);
             TimeSpan left = certificate.NotAfter.ToUniversalTime() - DateTime.UtcNow;
             TimeSpan life = CertificateLife.Of(certificate);
             Vital vital = file == folder.AuthorityFile ? Vitals.OfAuthority(name, left, life) : Vitals.OfCertificate(name, left, life);

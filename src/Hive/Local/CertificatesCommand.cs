@@ -27,7 +27,7 @@ internal static class CertificatesCommand
         {
             ClusterFile cluster = ClusterOption.Load(parsed.GetValue(ClusterOption.File) ?? "cluster.json");
             CertificateFolder folder = ClusterCertificates.Ensure(cluster, TimeProvider.System.GetUtcNow());
-            if (parsed.GetValue(renew)) RenewAuthority(folder);
+            if (parsed.GetValue(renew)) RenewAuthority(cluster, folder);
             (string? kubeconfig, string profile) = ClusterCertificates.WriteClients(cluster, folder);
             Console.WriteLine($"certificates: {folder.Path}");
             if (kubeconfig is not null) Console.WriteLine($"kubeconfig:   {kubeconfig}");
@@ -38,13 +38,17 @@ internal static class CertificatesCommand
         return command;
     }
 
-    private static void RenewAuthority(CertificateFolder folder)
+    private static void RenewAuthority(ClusterFile cluster, CertificateFolder folder)
     {
         if (!folder.HasAuthority)
         {
             throw new UsageException($"{folder.AuthorityKeyFile} is missing. Run this command on a queen that has it");
         }
-        ClusterCertificates.RenewAuthority(folder, TimeProvider.System.GetUtcNow());
+        DateTimeOffset now = TimeProvider.System.GetUtcNow();
+        ClusterCertificates.RenewAuthority(folder, now);
+
+        // If the cluster was founded with a clock that was ahead, the other certificates are not valid yet either.
+        ClusterCertificates.Ensure(cluster, now);
     }
 
     private static void TellEndOfAuthority(CertificateFolder folder, bool isRenewed)
