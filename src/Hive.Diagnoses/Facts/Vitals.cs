@@ -107,13 +107,16 @@ public static class Vitals
         Severity? severity = free < FullBytes ? Severity.Failure : free < Math.Min(LowBytes, capacity / 5) ? Severity.Warning : null;
         return new("disk-full", severity, severity == Severity.Failure ? "its disk is full" : "its disk is nearly full",
             free >= LowBytes ? $"{free >> 30} GiB are free {place}" : $"{free >> 20} MiB are free {place}",
-            "free some space: on a full disk, a queen accepts no writes and a drone starts no pods");
+            "free some space: on a full disk, a queen accepts no writes and a drone starts no pods. "
+            + "`hive image list`, `hive volume list` and `hive get pods -A` show the pushed images, volumes and finished pods");
     }
 
     /// <summary>Hive renews a certificate when a third of its life is left, so less than a sixth means that this fails.</summary>
     public static Vital OfCertificate(string title, TimeSpan left, TimeSpan life)
     {
-        const string Rule = "cluster-certificate", Renew = "renew them with `hive certs`, and copy the files to the machines that use them";
+        const string Rule = "cluster-certificate";
+        const string Renew = "renew them with `hive certs`, and copy the files to the machines that use them. "
+            + "On a machine whose drone has joined by a token, stop the drone and run the line of a new `hive token create` instead";
         return left <= TimeSpan.Zero
             ? new(Rule, Severity.Failure, "its certificate has expired", $"{title} expired {Words.Span(-left)} ago", Renew)
             : new(Rule, left < Soon && left < life / 6 ? Severity.Warning : null, "its certificate expires soon",

@@ -56,7 +56,7 @@ internal sealed class CommandContext
         Connection chosen = ClusterChoice.Of(parsed);
         (ClientProfile profile, string file, string prefix) = chosen;
         profile = profile with { ChecksQueens = true };
-        string? expiry = ProfileExpiry.FindWarning(profile, file, TimeProvider.System.GetUtcNow());
+        string? expiry = ProfileExpiry.FindWarning(profile, chosen.CredentialFile, TimeProvider.System.GetUtcNow());
         if (expiry is not null) ConsoleReporter.Instance.Warn(expiry);
         if (chosen.NeedsLogin) profile = profile with { Token = await LoginSession.TokenAsync(profile) };
         using KubernetesClient? client = profile.Queens.Count == 0 ? null : KubernetesClient.Connect(profile, prefix);

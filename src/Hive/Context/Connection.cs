@@ -9,4 +9,7 @@ internal sealed record Connection(ClientProfile Profile, string File, string Pre
 {
     /// <summary>True if the user's token comes from a login at the cluster's provider.</summary>
     public bool NeedsLogin { get; init; }
+
+    /// <summary>The file with the user's certificate. It stays when a profile completes a kubeconfig.</summary>
+    public string CredentialFile { get; } = File;
 }

@@ -28,6 +28,10 @@ internal static class StatusCommand
 
     private const string Differs = "DIFFERS", SlowWrite = "slowWriteMilliseconds";
 
+    /// <summary>The queens may be well, and only refuse this client.</summary>
+    private static string WhyUnknown(JsonArray queens) =>
+        queens.Any(queen => queen?["id"] is not null) ? "without a majority" : "until a queen answers this client";
+
     public static Command Create()
     {
         var form = new Option<string>("--output", "-o") { Description = "table, json or yaml", DefaultValueFactory = _ => "table" };
@@ -69,7 +73,7 @@ internal static class StatusCommand
                 if (store?.Judge() is { Advice.Length: > 0 } low) Console.WriteLine($"Warning: {low.Found}; {low.Advice}");
                 Console.WriteLine();
                 if (context.IsStoreOnly) Console.WriteLine("This cluster is only a store.");
-                else if (nodes is not { } listed) Console.WriteLine("The state of drones and workloads is unknown without a majority.");
+                else if (nodes is not { } listed) Console.WriteLine($"The state of drones and workloads is unknown {WhyUnknown(queens)}.");
                 else if (listed.Code == 403) Console.WriteLine("You may not see the drones.");
                 else if (!listed.Ok) Console.WriteLine($"Cannot list the drones: {listed.Message}");
                 else if (drones.Count == 0) Console.WriteLine("No drones have joined.");
