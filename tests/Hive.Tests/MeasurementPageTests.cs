@@ -20,6 +20,16 @@ public sealed class MeasurementPageTests
     }
 
     [Fact]
+    public void Section_with_its_own_setup_is_written_alone()
+    {
+        const string Own = "- **Build:** commit 1.\n";
+
+        string page = MeasurementPage.FillOne(PageOf(Setup, Compared, "| old |"), "b", $"{Own}round 1\n{Alone}");
+
+        Assert.Equal(PageOf(Setup, Compared, $"{Own}\n{Alone}"), page);
+    }
+
+    [Fact]
     public void Output_without_a_table_is_refused() =>
         Assert.Throws<InvalidDataException>(() => MeasurementPage.Fill(PageOf(Setup, Compared, Alone), _ => "round 1\n"));
 

@@ -34,7 +34,8 @@ internal static class PageCommand
         string[] missing = [.. MeasurementPage.SectionsOf(old).Where(section => !File.Exists(FileOf(section)))];
         if (missing.Length > 0)
         {
-            Console.WriteLine($"== the pages are unchanged, because this build lacks {string.Join(", ", missing)}. Run ./test measure");
+            WriteSectionsWithOwnSetup(pageFile, MeasurementPage.SectionsOf(old).Except(missing).Select(FileOf));
+            Console.WriteLine($"== other figures are unchanged, because this build lacks {string.Join(", ", missing)}. Run ./test measure");
             return 0;
         }
         string page = MeasurementPage.Fill(old, section => File.ReadAllText(FileOf(section)));
@@ -43,5 +44,16 @@ internal static class PageCommand
         File.WriteAllText(readmeFile, readme);
         Console.WriteLine("== wrote docs/measurements.md and README.md");
         return 0;
+    }
+
+    private static void WriteSectionsWithOwnSetup(string pageFile, IEnumerable<string> outputFiles)
+    {
+        foreach (string file in outputFiles)
+        {
+            (string section, string output) = (Path.GetFileNameWithoutExtension(file), File.ReadAllText(file));
+            if (section == MeasurementPage.Setup || !MeasurementPage.HasOwnSetup(output)) continue;
+            File.WriteAllText(pageFile, MeasurementPage.FillOne(File.ReadAllText(pageFile), section, output));
+            Console.WriteLine($"== wrote the section {section} of docs/measurements.md");
+        }
     }
 }
