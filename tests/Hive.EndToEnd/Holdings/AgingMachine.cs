@@ -41,6 +41,7 @@ internal sealed class AgingMachine : IDisposable
     {
         Age += time;
         Machine.SetClock(Age);
+        await Poll.UntilAsync(HasQueenSeenAgeAsync, "the queen's clock has advanced");
         (await Machine.RunWithClockAsync(_rack.Options.Program, "certs", "--cluster", Path.Combine(Machine.Disk, "cluster.json"))).Must();
     }
 
@@ -95,6 +96,15 @@ internal sealed class AgingMachine : IDisposable
         var signer = X509SignatureGenerator.CreateForECDsa(authorityKey);
         using X509Certificate2 issued = request.Create(authority.SubjectName, signer, usual.NotBefore, usual.NotBefore.AddYears(50), [1]);
         return issued.CopyWithPrivateKey(key);
+    }
+
+    /// <summary>A running process notices the new time a moment later. Until then it would refuse a new certificate.</summary>
+    private async Task<bool> HasQueenSeenAgeAsync()
+    {
+        JsonObject map = new() { ["metadata"] = new JsonObject { ["name"] = "clock" } };
+        ApiAnswer answer = await Client.CreateAsync($"{ClusterApi.Core}/configmaps?dryRun=All", map, Cancellation);
+        DateTimeOffset earliest = DateTimeOffset.UtcNow + Age - TimeSpan.FromHours(1);
+        return answer.Ok && (DateTimeOffset)answer.Body!["metadata"]!["creationTimestamp"]! > earliest;
     }
 
     private SocketsHttpHandler CreateHandler()

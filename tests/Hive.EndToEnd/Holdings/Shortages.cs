@@ -28,7 +28,8 @@ internal sealed class Shortages(AgingMachine cluster)
         await Poll.UntilAsync(
             () => freeBefore - FreeMebibytes() < RootMebibytes,
             () => $"the census finds that finished pods keep {freeBefore - FreeMebibytes()} MiB of the disk");
-        Assert.Contains("done", (await cluster.KubectlAsync(null, "logs", "greedy-0", "-n", Space)).Must().Output, StringComparison.Ordinal);
+        ToolResult log = await cluster.KubectlAsync(null, "logs", "greedy-0", "-n", Space);
+        Assert.Contains("done", log.Must().Output, StringComparison.Ordinal);
         await cluster.DeleteAsync($"/api/v1/namespaces/{Space}");
         await cluster.Client.UntilGoneAsync($"/api/v1/namespaces/{Space}");
     }
@@ -41,7 +42,8 @@ internal sealed class Shortages(AgingMachine cluster)
         var range = IPNetwork.Parse($"{(await cluster.Client.UntilAsync(node, ClusterApi.IsReady, "it is ready"))["spec"]!["podCIDR"]}");
         byte[] middle = range.BaseAddress.GetAddressBytes();
         middle[^1] = 128;
-        string ChangeRoutes(string verb) => $"ip route {verb} {range.BaseAddress}/25 dev lo; ip route {verb} {new IPAddress(middle)}/25 dev lo";
+        IPAddress[] halves = [range.BaseAddress, new(middle)];
+        string ChangeRoutes(string verb) => string.Join("; ", halves.Select(half => $"ip route {verb} {half}/25 dev lo"));
         static bool IsTainted(JsonNode node) => $"{node["spec"]!["taints"]}".Contains(Taint, StringComparison.Ordinal);
 
         (await cluster.Machine.RunAsync(ChangeRoutes("add"))).Must();
@@ -64,7 +66,7 @@ internal sealed class Shortages(AgingMachine cluster)
         JsonNode spec = JsonNode.Parse(Chores.SpecOf(script, "Never", """[{"name": "memory", "emptyDir": {"medium": "Memory"}}]"""))!;
         spec["containers"]![0]!["resources"] = JsonNode.Parse("""{"limits": {"memory": "256Mi"}}""");
         string pod = $$"""{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "{{name}}"}, "spec": {{spec}}}""";
-        bool IsFree(JsonNode quota) => $"{quota["status"]?["used"]?["pods"]}" == "0";
+        static bool IsFree(JsonNode quota) => $"{quota["status"]?["used"]?["pods"]}" == "0";
 
         await cluster.Client.UntilAsync($"/api/v1/namespaces/{Space}/resourcequotas/small", IsFree, "the quota has room");
         (await cluster.KubectlAsync(pod, "--as", Editor, "create", "--validate=false", "-n", Space, "-f", "-")).Must();
