@@ -88,6 +88,25 @@ public sealed class RecordedPushTests : IAsyncLifetime
         Assert.Single((await _cluster.Client.GetAsync("/apis/images.hive.io/v1/pushedimages", default)).Body!.Items());
     }
 
+    [Fact]
+    public async Task Image_of_an_earlier_revision_is_listed_and_removed_with_a_warning()
+    {
+        const string Web = ClusterApi.Apps + "/deployments/web";
+        await PushAsync(1);
+        JsonNode deployment = JsonNode.Parse($$"""
+            {"metadata": {"name": "web"}, "spec": {"replicas": 0, "selector": {"matchLabels": {"app": "web"} },
+             "template": {"metadata": {"labels": {"app": "web"} }, "spec": {"containers": [{"name": "c", "image": "{{Image}}"}]} } } }
+            """)!;
+        Assert.True((await _cluster.Client.CreateAsync($"{ClusterApi.Apps}/deployments", deployment.AsObject(), default)).Ok);
+        await _cluster.Client.UntilSaysAsync($"{ClusterApi.Apps}/replicasets", Image);
+        JsonNode patch = JsonNode.Parse("""[{"op": "replace", "path": "/spec/template/spec/containers/0/image", "value": "next:1"}]""")!;
+        Assert.True((await _cluster.Client.PatchAsync(Web, patch, "application/json-patch+json", default)).Ok);
+
+        Assert.Contains("default/deployment/web(rollback)", await HiveAsync("image", "list"), StringComparison.Ordinal);
+        string removal = (await _cluster.HiveAsync("image", "remove", Image)).Must().All;
+        Assert.Contains("an earlier revision of default/deployment/web", removal, StringComparison.Ordinal);
+    }
+
     private async Task RemovalWaitsForThePodsAsync()
     {
         Assert.Matches($"{Image} .* hive-admin +default/pod/run-1", await HiveAsync("image", "list"));

@@ -7,7 +7,11 @@ namespace Hive.Commands.Images;
 
 /// <summary>A pushed image, with the nodes that list it and the workloads that name it.</summary>
 /// <param name="Record">Null if it was pushed without a record.</param>
-internal sealed record ListedImage(string Name, PushedImage? Record, string[] Nodes, long Bytes, string[] Users);
+internal sealed record ListedImage(string Name, PushedImage? Record, string[] Nodes, long Bytes, string[] Users)
+{
+    /// <summary>The Deployments whose earlier revisions name it.</summary>
+    public string[] FormerUsers { get; init; } = [];
+}
 
 /// <summary>Reads what the cluster knows about its pushed images.</summary>
 internal sealed class ImageInventory(KubernetesClient client)
@@ -19,6 +23,7 @@ internal sealed class ImageInventory(KubernetesClient client)
             .SelectMany(node => node.Status.Images.SelectMany(image => image.Names, (image, name) => (Node: node.Name, name, image)))
             .ToLookup(copy => PushedImages.RecordName(copy.name) ?? "");
         ILookup<string, string> users = await UsersAsync(cancellation);
+        ILookup<string, string> formerUsers = await FormerUsersAsync(cancellation);
         List<ListedImage> images = [];
         foreach (string key in records.Select(record => record.Name).Union(copies.Select(group => group.Key)))
         {
@@ -26,7 +31,7 @@ internal sealed class ImageInventory(KubernetesClient client)
             string name = record?.Spec.Image ?? copies[key].First().name;
             string[] nodes = [.. copies[key].Select(copy => copy.Node).Distinct()];
             long bytes = copies[key].Select(copy => copy.image.SizeBytes).DefaultIfEmpty().Max();
-            images.Add(new ListedImage(name, record, nodes, bytes, [.. users[key].Distinct()]));
+            images.Add(new ListedImage(name, record, nodes, bytes, [.. users[key].Distinct()]) { FormerUsers = [.. formerUsers[key]] });
         }
         return [.. images.OrderBy(image => image.Name, StringComparer.Ordinal)];
     }
@@ -41,6 +46,16 @@ internal sealed class ImageInventory(KubernetesClient client)
         if (!answer.Ok) throw new UsageException($"the {kind.Plural} cannot be listed: {answer.Message}");
         IEnumerable<JsonObject> items = (answer.Body?["items"] as JsonArray ?? []).OfType<JsonObject>();
         return [.. items.Select(item => HiveJson.Read<T>(HiveJson.WriteNode(item)).Value).OfType<T>()];
+    }
+
+    private async Task<ILookup<string, string>> FormerUsersAsync(CancellationToken cancellation)
+    {
+        IEnumerable<(string Record, string User)> uses =
+            from revision in await ListAsync<ReplicaSet>(cancellation)
+            from owner in revision.Metadata.OwnerReferences.Where(owner => owner.Kind == nameof(Deployment))
+            from record in PushedImages.NamedBy(revision)
+            select (record, $"{revision.Namespace}/deployment/{owner.Name}");
+        return uses.Distinct().ToLookup(use => use.Record, use => use.User);
     }
 
     /// <summary>Workloads by the records of their images. Pods count only for an image that no workload names.</summary>

@@ -32,6 +32,9 @@ internal static class ImageListCommand
         image.Nodes.Length.ToString(CultureInfo.InvariantCulture),
         image.Record?.Spec.PushedAt?.ToString() ?? Unknown,
         image.Record?.Spec.PushedBy ?? Unknown,
-        image.Users.Length == 0 ? Unknown : TableCells.Limited(image.Users, MostUsers),
+        UsersOf(image) is [_, ..] users ? TableCells.Limited(users, MostUsers) : Unknown,
     ];
+
+    private static string[] UsersOf(ListedImage image) =>
+        image.Users.Length > 0 ? image.Users : [.. image.FormerUsers.Select(user => $"{user}(rollback)")];
 }

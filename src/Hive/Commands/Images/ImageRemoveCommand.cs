@@ -30,6 +30,10 @@ internal static class ImageRemoveCommand
         {
             return Fail($"{name} is used by {TableCells.Limited(image.Users, MostUsers)}; change or delete these first");
         }
+        foreach (string user in image.FormerUsers)
+        {
+            ConsoleReporter.Instance.Warn($"an earlier revision of {user} names {name}; push it again before a rollback to that revision");
+        }
         bool isGone = true;
         foreach (Node node in await inventory.ListAsync<Node>(cancellation))
         {
