@@ -20,10 +20,9 @@ internal sealed class VersionEndpoints(PushedVersions versions, ImagePeers peers
         try
         {
             var digest = Digest.Parse(context.Request.Query["digest"].ToString());
-            if (context.Request.Method is "PUT" or "POST") await versions.MakeRoomAsync(context.RequestAborted);
             JsonObject? answer = context.Request.Method switch
             {
-                "GET" => await DescribeAsync(image, digest, context.RequestAborted),
+                "GET" => await PrepareAsync(image, digest, context.RequestAborted),
                 "PUT" => await ReceiveAsync(context, digest),
                 "POST" => await InstallAsync(image, digest, source, context.RequestAborted),
                 _ => null,
@@ -39,6 +38,15 @@ internal sealed class VersionEndpoints(PushedVersions versions, ImagePeers peers
         }
     }
 
+    /// <summary>A push asks for the missing blobs once the manifest is here. Only the manifest tells their sizes.</summary>
+    private async Task<JsonObject> PrepareAsync(string image, Digest version, CancellationToken cancellation)
+    {
+        JsonObject state = await DescribeAsync(image, version, cancellation);
+        long missing = versions.Blobs.MeasureMissing(version);
+        if (missing > 0) await versions.MakeRoomAsync(missing, cancellation);
+        return state;
+    }
+
     private async Task<JsonObject> DescribeAsync(string image, Digest version, CancellationToken cancellation) => new()
     {
         ["installed"] = await versions.FindInstalledAsync(image, version, cancellation) is not null,
@@ -48,14 +56,19 @@ internal sealed class VersionEndpoints(PushedVersions versions, ImagePeers peers
     private async Task<JsonObject> ReceiveAsync(HttpContext context, Digest blob)
     {
         context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = null;
+        await versions.MakeRoomAsync(0, context.RequestAborted);
         await versions.Blobs.ReceiveAsync(blob, context.Request.Body, context.RequestAborted);
         return [];
     }
 
     private async Task<JsonObject> InstallAsync(string image, Digest version, ImageSource? source, CancellationToken cancellation)
     {
+        await versions.MakeRoomAsync(0, cancellation);
         string? problem = source is null ? null : await peers.FetchBlobsAsync(versions.Blobs, version, source, cancellation);
         if (problem is not null) throw new IOException(problem);
+
+        // The runtime first copies the blobs, and then unpacks them.
+        await versions.MakeRoomAsync(2 * versions.Blobs.PartsOf(version).Sum(versions.Blobs.SizeOf), cancellation);
         await versions.InstallAsync(image, version, cancellation);
         return await DescribeAsync(image, version, cancellation);
     }

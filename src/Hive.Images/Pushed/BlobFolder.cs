@@ -19,7 +19,11 @@ public sealed class BlobFolder(string folder)
     /// <summary>Returns zero if the blob is not here.</summary>
     public long SizeOf(Digest blob) => new FileInfo(PathOf(blob)) is { Exists: true } file ? file.Length : 0;
 
-    /// <summary>Reads all blobs of a version. Returns false if one is missing or damaged.</summary>
+    /// <summary>The bytes of a version's layers that are not here. Returns zero without its manifest.</summary>
+    public long MeasureMissing(Digest version) =>
+        FindManifest(version)?.Layers.Distinct().Where(layer => !File.Exists(PathOf(layer.Digest))).Sum(layer => layer.Bytes) ?? 0;
+
+    /// <summary>Reads all blobs of a version, and deletes damaged ones. Returns false if one is missing then.</summary>
     public bool IsIntact(Digest version)
     {
         DeleteDamaged(version);
@@ -78,12 +82,14 @@ public sealed class BlobFolder(string folder)
     /// <summary>Deletes what interrupted pushes have left.</summary>
     public void DeleteOthers(IEnumerable<Digest> needed, DateTime olderThan)
     {
-        if (!Directory.Exists(folder)) return;
+        foreach (FileInfo file in FindOthers(needed, olderThan)) file.Delete();
+    }
+
+    public FileInfo[] FindOthers(IEnumerable<Digest> needed, DateTime olderThan)
+    {
+        if (!Directory.Exists(folder)) return [];
         HashSet<string> kept = [.. needed.Select(blob => blob.Hex)];
-        foreach (FileInfo file in new DirectoryInfo(folder).GetFiles())
-        {
-            if (!kept.Contains(file.Name) && file.LastWriteTimeUtc < olderThan) file.Delete();
-        }
+        return [.. new DirectoryInfo(folder).GetFiles().Where(file => !kept.Contains(file.Name) && file.LastWriteTimeUtc < olderThan)];
     }
 
     private PushedManifest? FindManifest(Digest version)

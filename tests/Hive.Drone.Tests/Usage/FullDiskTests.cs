@@ -1,5 +1,8 @@
+using System.Security.Cryptography;
 using Hive.Drone.Tests.Images;
 using Hive.Drone.Tests.Support;
+using Hive.Images;
+using Hive.Images.Pushed;
 using Hive.Images.Store;
 using Hive.Objects;
 using Hive.Platform;
@@ -87,6 +90,26 @@ public sealed class FullDiskTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Push_that_does_not_fit_removes_an_unused_image()
+    {
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync(dataFolder: Data);
+        drone.Queens.Put(Running("old", Publish("large", 20), "true"));
+        await drone.UntilAsync("given back", () =>
+            drone.Queens.StatusOf("old").Phase == "Succeeded" && Directory.GetDirectories(_disks["data/pods"]).Length == 0);
+        byte[] layer = new byte[40 << 20];
+        byte[] manifest = new PushedManifest(BlobOf([]), [BlobOf(layer)]).ToJson();
+        using HttpClient queen = DroneUnderTest.Client(DroneUnderTest.Signer.Issue("queen-1", "hive:queens"));
+        string UrlOf(byte[] blob) => $"https://127.0.0.1:{drone.Daemon.Port}/images?name=app:1&digest={BlobOf(blob).Digest}";
+        (await queen.PutAsync(UrlOf(manifest), new ByteArrayContent(manifest))).EnsureSuccessStatusCode();
+        (await queen.GetAsync(UrlOf(manifest))).EnsureSuccessStatusCode();
+
+        using HttpResponseMessage answer = await queen.PutAsync(UrlOf(layer), new ByteArrayContent(layer));
+
+        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
+        Assert.Contains(drone.Queens.Events, news => news.Reason == "LogsRemoved");
+    }
+
+    [Fact]
     public async Task Finished_pod_frees_what_it_wrote_to_its_root()
     {
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync(dataFolder: Data);
@@ -143,6 +166,9 @@ public sealed class FullDiskTests : IAsyncLifetime, IDisposable
         _registry.Publish(tag, TestLayers.Config([], layers), layers);
         return $"{_registry.Address.Authority}/shop:{tag}";
     }
+
+    private static Blob BlobOf(byte[] content) =>
+        new(Digest.Parse($"sha256:{Convert.ToHexStringLower(SHA256.HashData(content))}"), content.Length);
 
     private static Pod Running(string name, string image, string script) =>
         TestPods.Shell(name, script, container => container with { Image = image }, "Never");

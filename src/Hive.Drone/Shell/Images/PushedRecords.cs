@@ -14,10 +14,9 @@ public sealed record PushedRecords(IReadOnlyDictionary<string, string> Digests, 
     /// </summary>
     internal IEnumerable<ImageVersion> UnusedOf(IEnumerable<ImageVersion> versions)
     {
-        ILookup<bool, ImageVersion> byCurrency = versions
-            .Where(version => Digests.ContainsKey(version.Record))
-            .ToLookup(version => Digests[version.Record] == version.Digest.ToString());
-        ILookup<string, ImageVersion> current = byCurrency[true].ToLookup(version => version.Record);
-        return byCurrency[false].Concat(Unused.SelectMany(record => current[record]));
+        ImageVersion[] recorded = [.. versions.Where(version => Digests.ContainsKey(version.Record))];
+        ImageVersion[] replaced = [.. recorded.Where(version => Digests[version.Record] != version.Digest.ToString())];
+        ILookup<string, ImageVersion> current = recorded.Except(replaced).ToLookup(version => version.Record);
+        return replaced.Concat(Unused.SelectMany(record => current[record]));
     }
 }

@@ -17,6 +17,9 @@ internal sealed class PushedVersions(string folder, IContainerRuntime runtime, S
     /// <summary>Blobs that belong to no version stay this long, because their push may still run.</summary>
     private static readonly TimeSpan LongestPush = TimeSpan.FromDays(1);
 
+    /// <summary>On a disk that is short of room, those blobs stay only this long.</summary>
+    private static readonly TimeSpan UsualPush = TimeSpan.FromHours(1);
+
     /// <summary>A version is not judged as unused this soon after its installation, because its record or workload may follow.</summary>
     private static readonly TimeSpan FreshFor = TimeSpan.FromMinutes(10);
 
@@ -31,8 +34,8 @@ internal sealed class PushedVersions(string folder, IContainerRuntime runtime, S
     /// <summary>The pods of this node. The versions of their containers are never removed.</summary>
     public Func<IReadOnlyCollection<PodView>> Pods { get; set; } = () => [];
 
-    /// <summary>Removes spare files if the disk is short of room. It is called before a push stores anything.</summary>
-    public Func<CancellationToken, Task> MakeRoomAsync { get; set; } = _ => Task.CompletedTask;
+    /// <summary>Removes spare files if the disk is short of room. A push calls it with the bytes that it is about to store.</summary>
+    public Func<long, CancellationToken, Task> MakeRoomAsync { get; set; } = (_, _) => Task.CompletedTask;
 
     public bool IsEmpty => !Directory.Exists(folder);
 
@@ -70,11 +73,18 @@ internal sealed class PushedVersions(string folder, IContainerRuntime runtime, S
         return parts.ToDictionary(pair => pair.Key, pair => pair.Value.Where(blob => users[blob] == 1).Sum(Blobs.SizeOf));
     }
 
+    /// <summary>Finds the blobs that failed pushes have left.</summary>
+    /// <param name="current">The digests of all records, by the records' names.</param>
+    public FileInfo[] FindAbandonedBlobs(IReadOnlyDictionary<string, string> current) =>
+        Blobs.FindOthers(NeededBlobs().Concat(BlobsOf(current)), Now - UsualPush);
+
     /// <summary>The unpacked versions that no pod here needs. A version that was installed last, and just now, is left out.</summary>
     public async Task<List<RuntimeImage>> FindIdleUnpackedAsync(CancellationToken cancellation)
     {
         HashSet<string> used = await FindUsedAsync(cancellation);
         ImageVersion[] all = [.. _versions.All().OrderBy(version => version.CurrentAt)];
+
+        // The pod for which the last version was installed may not be here yet.
         if (all.LastOrDefault(IsFresh) is { } last) used.Add(last.Id);
 
         List<RuntimeImage> idle = [];
@@ -162,8 +172,7 @@ internal sealed class PushedVersions(string folder, IContainerRuntime runtime, S
                 if (current.GetValueOrDefault(version.Record) == version.Digest.ToString()) _versions.MarkCurrent(version, Now);
                 else if (Now - version.CurrentAt > kept) await TryRemoveAsync(version, cancellation);
             }
-            IEnumerable<Digest> ofRecords = current.Values.Select(Digest.Parse).SelectMany(Blobs.PartsOf);
-            Blobs.DeleteOthers(NeededBlobs().Concat(ofRecords), Now - LongestPush);
+            Blobs.DeleteOthers(NeededBlobs().Concat(BlobsOf(current)), Now - LongestPush);
         }
         finally
         {
@@ -262,6 +271,9 @@ internal sealed class PushedVersions(string folder, IContainerRuntime runtime, S
         Pods().SelectMany(PulledImages.MountedBy).Select(PushedImages.RecordName).Contains(PushedImages.RecordName(image));
 
     private bool IsInUse(string id) => Pods().SelectMany(PulledImages.IdsOf).Contains(id);
+
+    private IEnumerable<Digest> BlobsOf(IReadOnlyDictionary<string, string> digests) =>
+        digests.Values.Select(Digest.Parse).SelectMany(Blobs.PartsOf);
 
     private IEnumerable<Digest> NeededBlobs() => _versions.All().SelectMany(version => Blobs.PartsOf(version.Digest));
 }

@@ -58,6 +58,8 @@ internal sealed class RecordedImages(PushedVersions versions, ImagePeers peers, 
         Dictionary<(string, Digest), long> sizes = versions.MeasureOwnBlobs();
 
         List<Spare> spare = [];
+        long abandoned = versions.FindAbandonedBlobs(records.Digests).Sum(blob => blob.Length);
+        if (abandoned > 0) spare.Add(new Spare("failed pushes", abandoned, _ => RemoveAbandonedAsync(records)));
         foreach (ImageVersion version in records.UnusedOf(versions.ListSettled()).Where(version => !used.Contains(version.Id)))
         {
             long bytes = sizes.GetValueOrDefault((version.Record, version.Digest));
@@ -65,6 +67,13 @@ internal sealed class RecordedImages(PushedVersions versions, ImagePeers peers, 
             spare.Add(new Spare(name, bytes, stop => RemoveForRoomAsync(version, stop)) { ImageId = version.Id });
         }
         return spare;
+    }
+
+    /// <summary>Looks again, because a repeated push may have reserved those blobs since they were listed.</summary>
+    private Task RemoveAbandonedAsync(PushedRecords records)
+    {
+        foreach (FileInfo blob in versions.FindAbandonedBlobs(records.Digests)) blob.Delete();
+        return Task.CompletedTask;
     }
 
     /// <summary>Asks the queens again, because a workload may have named the version since it was listed.</summary>

@@ -3,6 +3,7 @@ using Hive.Drone.Desired;
 using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Usage;
+using Hive.Images;
 using Hive.Objects;
 using Hive.Platform;
 using Hive.Platform.Loops;
@@ -54,7 +55,7 @@ internal sealed class PressureWatch(
         {
             await run.PauseAsync(Every);
             await paths.UpdateAsync(loop.View, cancellation);
-            await MakeRoomAsync(isRound: true, cancellation);
+            await MakeRoomAsync(isRound: true, arriving: 0, cancellation);
             Disk[] disks = Look();
             if (_counting.IsCompleted)
             {
@@ -71,7 +72,8 @@ internal sealed class PressureWatch(
     }
 
     /// <summary>Does now what the next round would do. Pushes can fill a disk between two rounds.</summary>
-    public Task MakeRoomAsync(CancellationToken cancellation) => MakeRoomAsync(isRound: false, cancellation);
+    /// <param name="arriving">The bytes that the caller is about to store.</param>
+    public Task MakeRoomAsync(long arriving, CancellationToken cancellation) => MakeRoomAsync(isRound: false, arriving, cancellation);
 
     public void Write(MetricsText text)
     {
@@ -125,13 +127,13 @@ internal sealed class PressureWatch(
         await Task.Delay(CensusPause, options.Clock, cancellation);
     }
 
-    private async Task MakeRoomAsync(bool isRound, CancellationToken cancellation)
+    private async Task MakeRoomAsync(bool isRound, long arriving, CancellationToken cancellation)
     {
         await _makingRoom.WaitAsync(cancellation);
         try
         {
             if (isRound) spareFiles.NextRound(takesPods: Current == Pressure.None);
-            await RemoveSpareFilesAsync(cancellation);
+            await RemoveSpareFilesAsync(arriving, cancellation);
         }
         catch (Exception failure) when (failure is RuntimeUnavailableException or IOException)
         {
@@ -143,7 +145,7 @@ internal sealed class PressureWatch(
         }
     }
 
-    private async Task RemoveSpareFilesAsync(CancellationToken cancellation)
+    private async Task RemoveSpareFilesAsync(long arriving, CancellationToken cancellation)
     {
         // The folder two levels above a layer outlives the container.
         _layers = loop.View.SelectMany(pod => pod.Observed?.Containers ?? []).Select(paths.Find)
@@ -153,22 +155,25 @@ internal sealed class PressureWatch(
         List<Spare>? spare = null;
         while (Measure(Directory.Exists(_layers) ? _layers : options.DataDirectory) is { } disk)
         {
-            if (!IsFull(disk) && PressureRules.MissingImageRoom(disk.Room) <= 0) return;
-            spare ??= await spareFiles.ListAsync(disk.Space.Device, cancellation);
-            if (spare.Count == 0 || ChooseRemovals(disk, spare).FirstOrDefault() is not { } chosen) return;
+            long missingForPush = arriving == 0 ? 0 : arriving + ImageLimits.ReservedBytes - disk.Room.DiskAvailable;
+            bool isUrgent = IsFull(disk) || missingForPush > 0;
+            if (!isUrgent && PressureRules.MissingImageRoom(disk.Room) <= 0) return;
+            spare ??= await spareFiles.ListAsync(disk.Space.Device, isUrgent, cancellation);
+            if (spare.Count == 0 || ChooseRemovals(disk, spare, missingForPush).FirstOrDefault() is not { } chosen) return;
             Spare next = spare.First(one => one.Name == chosen.Id);
             spare.Remove(next);
             await spareFiles.RemoveAsync(next, cancellation);
         }
     }
 
-    private IEnumerable<SpareImage> ChooseRemovals(Disk disk, List<Spare> spare)
+    private IEnumerable<SpareImage> ChooseRemovals(Disk disk, List<Spare> spare, long missingForPush)
     {
         SpareImage[] Sized(Pressure shortage) =>
             [.. spare.Select(one => new SpareImage(one.Name, one.Bytes / (shortage == Pressure.Inodes ? BytesOfInode : 1)))];
 
         Pressure[] shortages = [Pressure.Disk, Pressure.Inodes];
-        return Remedy.Freeing(PressureRules.MissingImageRoom(disk.Room), Sized(Pressure.Disk), []).Images.Concat(shortages
+        long[] goals = [PressureRules.MissingImageRoom(disk.Room), missingForPush];
+        return goals.SelectMany(missing => Remedy.Freeing(missing, Sized(Pressure.Disk), []).Images).Concat(shortages
             .Where(shortage => IsShort(disk, shortage))
             .SelectMany(shortage => Remedy.For(disk.Room, shortage, Sized(shortage), Candidates(Running(), shortage, disk)).Images));
     }

@@ -22,11 +22,16 @@ internal sealed class SpareFiles(
     /// </summary>
     private const int Unpacking = 4;
 
-    /// <summary>Docker with containerd's image store does not tell where the files of an ended container are.</summary>
+    /// <summary>
+    /// Docker with containerd's image store does not tell where the files of an ended container are. In
+    /// an urgent case, such a pod counts as large enough to end any shortage, so that it goes before a running one.
+    /// </summary>
     private const long UnknownLayerBytes = 10L << 30;
 
     /// <summary>The runtime's own files of a container. Docker has about 30, which count when inodes are short.</summary>
     private const long RecordBytes = 128 << 10;
+
+    private const long LargePodBytes = 4 << 20;
 
     private const string LogsRemoved = "The node was low on disk space, and has removed the containers and logs of this finished pod.";
     private static readonly TimeSpan RemovalTimeout = TimeSpan.FromSeconds(10), RemovalPoll = TimeSpan.FromMilliseconds(50);
@@ -42,10 +47,11 @@ internal sealed class SpareFiles(
     public void NextRound(bool takesPods) => _awaited.NextRound(loop.View.Where(pod => !pod.Memory.HasOnlyLogs), takesPods);
 
     /// <summary>
-    /// What can be made again comes first, and among equals the oldest. Pushed versions come last,
-    /// because this node may have their only copy.
+    /// What can be made again comes first, and among equals the oldest. Large finished pods come before
+    /// pushed versions, so that one user's logs do not displace them. Small ones would free too little.
     /// </summary>
-    public async Task<List<Spare>> ListAsync(ulong device, CancellationToken cancellation)
+    /// <param name="isUrgent">True if a pod would be evicted or a push would fail without more room.</param>
+    public async Task<List<Spare>> ListAsync(ulong device, bool isUrgent, CancellationToken cancellation)
     {
         int factor = IsDocker ? 1 : Unpacking;
         Spare OfImage(RuntimeImage image, Func<string, CancellationToken, Task> remove) =>
@@ -57,8 +63,10 @@ internal sealed class SpareFiles(
         {
             spare.Add(OfImage(image, pushed.Versions.RemoveUnpackedAsync));
         }
-        spare.AddRange(ListFinishedPods(device));
+        Spare[] finished = ListFinishedPods(device, isUrgent);
+        spare.AddRange(finished.Where(pod => pod.Bytes > LargePodBytes));
         spare.AddRange(await pushed.FindUnusedAsync(cancellation));
+        spare.AddRange(finished.Where(pod => pod.Bytes <= LargePodBytes));
         return [.. spare.Where(one => one.ImageId is null || !_awaited.Contains(one.ImageId)).DistinctBy(one => one.Name)];
     }
 
@@ -71,21 +79,19 @@ internal sealed class SpareFiles(
     private static bool KeepsContainers(PodView pod) =>
         pod is { Desired: not null, Memory.HasOnlyLogs: true, Observed.Containers.IsEmpty: false };
 
-    private Spare[] ListFinishedPods(ulong device)
+    private Spare[] ListFinishedPods(ulong device, bool isUrgent)
     {
         long Measure(PodView pod) => _finishedBytes.TryGetValue(pod.Uid, out long known) ? known : EstimateBytes(pod, device);
-        Spare OfPod(PodUid uid) => new(uid.Value, _finishedBytes[uid], stop => RemoveContainersAsync(pod => pod.Uid == uid, stop));
+        long SizeOf(PodView pod) => isUrgent && IsDocker && census.HasUnknownLayer(pod) ? UnknownLayerBytes : _finishedBytes[pod.Uid];
+        Spare OfPod(PodView pod) => new(pod.Uid.Value, SizeOf(pod), stop => RemoveContainersAsync(one => one.Uid == pod.Uid, stop));
 
         PodView[] finished = [.. loop.View.Where(KeepsContainers)];
         _finishedBytes = finished.ToDictionary(pod => pod.Uid, Measure);
-        return [.. finished.OrderBy(pod => pod.Observed!.Containers.Max(one => one.FinishedAt?.Ticks)).Select(pod => OfPod(pod.Uid))];
+        return [.. finished.OrderBy(pod => pod.Observed!.Containers.Max(one => one.FinishedAt?.Ticks)).Select(OfPod)];
     }
 
-    private long EstimateBytes(PodView pod, ulong device)
-    {
-        if (IsDocker && census.HasUnknownLayer(pod)) return UnknownLayerBytes;
-        return census.UseOf(pod, device).Bytes + (pod.Observed!.Containers.Length * RecordBytes);
-    }
+    private long EstimateBytes(PodView pod, ulong device) =>
+        census.UseOf(pod, device).Bytes + (pod.Observed!.Containers.Length * RecordBytes);
 
     /// <summary>Waits for the removal, because the caller measures the disk next.</summary>
     private async Task RemoveContainersAsync(Func<PodView, bool> isChosen, CancellationToken cancellation)

@@ -69,6 +69,21 @@ public sealed class PushedVersionsTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Blob_of_a_failed_push_counts_as_abandoned_after_an_hour()
+    {
+        await PushAsync("1");
+        byte[] part = "never installed"u8.ToArray();
+        var digest = Digest.Parse($"sha256:{Convert.ToHexStringLower(System.Security.Cryptography.SHA256.HashData(part))}");
+        await _versions.Blobs.ReceiveAsync(digest, new MemoryStream(part), default);
+        Dictionary<string, string> records = [];
+        Assert.Empty(_versions.FindAbandonedBlobs(records));
+
+        _clock.Advance(TimeSpan.FromHours(2));
+
+        Assert.Equal(digest.Hex, Assert.Single(_versions.FindAbandonedBlobs(records)).Name);
+    }
+
+    [Fact]
     public async Task Size_of_a_version_leaves_out_the_layer_that_it_shares()
     {
         Digest first = await PushAsync("1");
