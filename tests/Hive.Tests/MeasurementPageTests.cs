@@ -20,13 +20,13 @@ public sealed class MeasurementPageTests
     }
 
     [Fact]
-    public void Section_with_its_own_setup_is_written_alone()
+    public void Own_setup_of_a_section_stands_above_its_table()
     {
         const string Own = "- **Build:** commit 1.\n";
 
-        string page = MeasurementPage.FillOne(PageOf(Setup, Compared, "| old |"), "b", $"{Own}round 1\n{Alone}");
+        string page = MeasurementPage.Fill(Marked("b", "| old |"), _ => $"round 1\n{Alone}{Own}");
 
-        Assert.Equal(PageOf(Setup, Compared, $"{Own}\n{Alone}"), page);
+        Assert.Equal(Marked("b", $"{Own}\n{Alone}"), page);
     }
 
     [Fact]

@@ -30,12 +30,12 @@ internal static class PageCommand
     {
         string pageFile = Path.Combine(Tool.Repository, "docs", "measurements.md"), readmeFile = Path.Combine(Tool.Repository, "README.md");
         string FileOf(string section) => Path.Combine(results, $"{section}.txt");
+        if (File.Exists(FileOf("rivals"))) WriteRivals(File.ReadAllText(FileOf("rivals")));
         string old = File.ReadAllText(pageFile);
         string[] missing = [.. MeasurementPage.SectionsOf(old).Where(section => !File.Exists(FileOf(section)))];
         if (missing.Length > 0)
         {
-            WriteSectionsWithOwnSetup(pageFile, MeasurementPage.SectionsOf(old).Except(missing).Select(FileOf));
-            Console.WriteLine($"== other figures are unchanged, because this build lacks {string.Join(", ", missing)}. Run ./test measure");
+            Console.WriteLine($"== docs/measurements.md is unchanged, because this build lacks {string.Join(", ", missing)}. Run ./test measure");
             return 0;
         }
         string page = MeasurementPage.Fill(old, section => File.ReadAllText(FileOf(section)));
@@ -46,14 +46,11 @@ internal static class PageCommand
         return 0;
     }
 
-    private static void WriteSectionsWithOwnSetup(string pageFile, IEnumerable<string> outputFiles)
+    /// <summary>This section names its own build and peers, so it needs no other one.</summary>
+    private static void WriteRivals(string output)
     {
-        foreach (string file in outputFiles)
-        {
-            (string section, string output) = (Path.GetFileNameWithoutExtension(file), File.ReadAllText(file));
-            if (section == MeasurementPage.Setup || !MeasurementPage.HasOwnSetup(output)) continue;
-            File.WriteAllText(pageFile, MeasurementPage.FillOne(File.ReadAllText(pageFile), section, output));
-            Console.WriteLine($"== wrote the section {section} of docs/measurements.md");
-        }
+        string file = Path.Combine(Tool.Repository, "docs", "decisions", "performance.md");
+        File.WriteAllText(file, MeasurementPage.Fill(File.ReadAllText(file), _ => output));
+        Console.WriteLine("== wrote docs/decisions/performance.md");
     }
 }

@@ -6,7 +6,7 @@ namespace Hive.TestKit;
 public static partial class MeasurementPage
 {
     /// <summary>The section that names the build, the machine and the peers.</summary>
-    public const string Setup = "setup";
+    private const string Setup = "setup";
 
     [GeneratedRegex(@"<!-- measured: (\S+) -->.*?<!-- end -->", RegexOptions.Singleline)]
     private static partial Regex Section { get; }
@@ -14,21 +14,20 @@ public static partial class MeasurementPage
     [GeneratedRegex(@"(^\|.*\n)+", RegexOptions.Multiline)]
     private static partial Regex Table { get; }
 
+    /// <summary>The lines by which a section on another page names its build and its peers.</summary>
     [GeneratedRegex(@"(^- \*\*.*\n)+", RegexOptions.Multiline)]
-    private static partial Regex SetupLines { get; }
+    private static partial Regex OwnSetup { get; }
 
     public static IEnumerable<string> SectionsOf(string page) => Section.Matches(page).Select(section => section.Groups[1].Value);
 
     /// <summary>Replaces every section, so that no figure of an earlier build stays.</summary>
-    public static string Fill(string page, Func<string, string> outputOf) =>
-        Replace(page, name => name == Setup ? outputOf(name) : FiguresOf(name, outputOf(name)));
-
-    /// <summary>True if a section's output names its build and its peers, so that it needs no other section.</summary>
-    public static bool HasOwnSetup(string output) => SetupLines.IsMatch(output);
-
-    /// <summary>Replaces one section, whose output has its own setup.</summary>
-    public static string FillOne(string page, string name, string output) =>
-        page.Replace(Find(page, name).Value, Marked(name, FiguresOf(name, output)), StringComparison.Ordinal);
+    public static string Fill(string page, Func<string, string> outputOf) => Replace(page, name =>
+    {
+        string output = outputOf(name);
+        if (name == Setup) return output;
+        if (!Table.IsMatch(output)) throw new InvalidDataException($"{name} has printed no table; run ./test measure {name}");
+        return string.Join('\n', OwnSetup.Matches(output).Concat(Table.Matches(output)).Select(block => block.Value));
+    });
 
     /// <summary>Repeats the medians of some rows of a filled page, each with its heading and its first peer.</summary>
     public static string FillHeadlines(string readme, string page, IEnumerable<(string Section, string Row)> rows) => Replace(readme, _ =>
@@ -53,14 +52,6 @@ public static partial class MeasurementPage
 
     private static Match Find(string page, string name) => Section.Matches(page).Single(section => section.Groups[1].Value == name);
 
-    private static string Replace(string page, Func<string, string> textOf) =>
-        Section.Replace(page, section => Marked(section.Groups[1].Value, textOf(section.Groups[1].Value)));
-
-    private static string Marked(string name, string text) => $"<!-- measured: {name} -->\n\n{text}\n<!-- end -->";
-
-    private static string FiguresOf(string name, string output)
-    {
-        if (!Table.IsMatch(output)) throw new InvalidDataException($"{name} has printed no table; run ./test measure {name}");
-        return string.Join('\n', SetupLines.Matches(output).Concat(Table.Matches(output)).Select(block => block.Value));
-    }
+    private static string Replace(string page, Func<string, string> textOf) => Section.Replace(page, section =>
+        $"<!-- measured: {section.Groups[1].Value} -->\n\n{textOf(section.Groups[1].Value)}\n<!-- end -->");
 }
