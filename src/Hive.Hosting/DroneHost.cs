@@ -1,5 +1,4 @@
 using System.Net;
-using System.Security.Cryptography;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
@@ -146,7 +145,7 @@ internal sealed class DroneHost : IAsyncDisposable
     private static NodeNetworkOptions NetworkOf(ClusterFile cluster, DroneOptions options, ILogger log) => new()
     {
         Node = options.NodeName,
-        Cluster = options.Authority.GetCertHashString(HashAlgorithmName.SHA256),
+        Cluster = ClusterIdentity.Of(options.Authority),
         Address = MachineAddress.Of(options),
         ServiceRanges = cluster.ServiceRanges,
         DataDirectory = options.DataDirectory,

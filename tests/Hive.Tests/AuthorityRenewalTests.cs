@@ -88,6 +88,20 @@ public sealed class AuthorityRenewalTests : IDisposable
     }
 
     [Fact]
+    public void Identity_of_the_cluster_stays_the_hash_of_its_first_certificate()
+    {
+        CertificateFolder folder = ClusterCertificates.Ensure(Cluster, Now);
+        using X509Certificate2 first = folder.LoadAuthority();
+        string ofEarlierReleases = first.GetCertHashString(System.Security.Cryptography.HashAlgorithmName.SHA256);
+
+        Assert.True(ClusterCertificates.RenewAuthority(folder, Now.AddYears(7)));
+        Assert.True(ClusterCertificates.RenewAuthority(folder, Now.AddYears(14)));
+
+        using X509Certificate2 third = folder.LoadAuthority();
+        Assert.Equal((ofEarlierReleases, ofEarlierReleases), (ClusterIdentity.Of(first), ClusterIdentity.Of(third)));
+    }
+
+    [Fact]
     public void Folder_takes_no_certificate_of_another_key_and_no_earlier_one()
     {
         CertificateFolder folder = ClusterCertificates.Ensure(Cluster, Now);

@@ -1,7 +1,7 @@
-using System.Security.Cryptography;
 using Hive.Drone.Runtimes.Containerd;
 using Hive.Drone.Runtimes.Docker;
 using Hive.Drone.Runtimes.Process;
+using Hive.Platform.Certificates;
 
 namespace Hive.Drone.Runtimes;
 
@@ -34,7 +34,7 @@ public static class RuntimeCatalog
     internal static async Task<(IContainerRuntime Runtime, string? Problem)> OpenAsync(
         RuntimeChoice runtime, DroneOptions options, string machineBoot, CancellationToken cancellation)
     {
-        string cluster = options.Authority.GetCertHashString(HashAlgorithmName.SHA256)[..16].ToLowerInvariant();
+        string cluster = ClusterIdentity.Of(options.Authority)[..16].ToLowerInvariant();
         string folder = FolderOf(runtime, options.DataDirectory);
         switch (runtime)
         {

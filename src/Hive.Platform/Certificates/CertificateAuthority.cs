@@ -155,6 +155,7 @@ public sealed class CertificateAuthority : IDisposable
 
         // The identifier of the issuer can name the former serial number, and a root needs none.
         IEnumerable<X509Extension> kept = _certificate.Extensions.Where(one => one is not X509AuthorityKeyIdentifierExtension);
+        kept = kept.Where(one => one.Oid?.Value != ClusterIdentity.CommentId).Append(ClusterIdentity.CommentFor(_certificate));
         foreach (X509Extension extension in kept) request.CertificateExtensions.Add(extension);
 
         byte[] serial = RandomNumberGenerator.GetBytes(16);

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Hive.Client.Connections;
 using Hive.Configuration;
+using Hive.Platform.Certificates;
 
 namespace Hive.Context;
 
@@ -100,8 +101,10 @@ internal static class ClusterChoice
         try
         {
             Connection known = Load(profileFile);
-            return known.Profile.ReadAuthority() is { } authority
-                && authority.Trim() == named.Profile.ReadAuthority()?.Trim() ? known : null;
+            if (known.Profile.ReadAuthority() is not { } ofKnown || named.Profile.ReadAuthority() is not { } ofNamed) return null;
+
+            // A kubeconfig may have the CA's certificate from before a renewal.
+            return ofKnown.Trim() == ofNamed.Trim() || AuthorityRenewal.AreOfOneAuthority(ofKnown, ofNamed) ? known : null;
         }
         catch (Exception unreadable) when (unreadable is ClientProfileException or IOException or UnauthorizedAccessException)
         {

@@ -42,7 +42,13 @@ internal sealed class AgingMachine : IDisposable
         Age += time;
         Machine.SetClock(Age);
         await Poll.UntilAsync(HasQueenSeenAgeAsync, "the queen's clock has advanced");
-        (await Machine.RunWithClockAsync(_rack.Options.Program, "certs", "--cluster", Path.Combine(Machine.Disk, "cluster.json"))).Must();
+        await RunCertsAsync();
+    }
+
+    public async Task RunCertsAsync(params string[] options)
+    {
+        string file = Path.Combine(Machine.Disk, "cluster.json");
+        (await Machine.RunWithClockAsync(_rack.Options.Program, ["certs", "--cluster", file, .. options])).Must();
     }
 
     /// <summary>Runs a command as the administrator, on the machine. Fails if the command fails.</summary>

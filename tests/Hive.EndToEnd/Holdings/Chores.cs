@@ -2,6 +2,7 @@ using System.Formats.Tar;
 using System.Text.Json.Nodes;
 using Hive.TestKit;
 using Hive.TestKit.Racks;
+using Xunit;
 
 namespace Hive.EndToEnd.Holdings;
 
@@ -96,6 +97,24 @@ internal sealed class Chores(AgingMachine cluster, int staying)
     {
         await cluster.Machine.SufferAsync(trouble, () => Task.CompletedTask);
         await UntilPodsStartAsync();
+    }
+
+    /// <summary>The restarted drone must still find the container and the routes that it has made before.</summary>
+    public async Task RenewAuthorityAsync()
+    {
+        async Task<string> RunningContainerAsync()
+        {
+            JsonNode pods = await cluster.Client.UntilAsync($"{Pods}?labelSelector=app%3Dweb", _ => true, "the pod is listed");
+            return $"{pods.Items().Single().FirstContainer()!["containerID"]}";
+        }
+
+        string before = await RunningContainerAsync();
+        await cluster.RunCertsAsync("--renew-authority");
+        await RestartAsync(Trouble.DroneStopped);
+
+        Assert.Equal(before, await RunningContainerAsync());
+        string routes = (await cluster.Machine.RunAsync("ip route show type unreachable")).Must().Output;
+        Assert.Single(routes.Split('\n'), route => route.Contains("/24", StringComparison.Ordinal));
     }
 
     /// <summary>The containers have many files, so that their removal takes long enough to be interrupted.</summary>

@@ -14,6 +14,7 @@ internal sealed record YearStep(string Name, Func<YearsRun, Random, Task> RunAsy
     [
         new("confined-editor", (run, _) => run.Shortages.LeaveFinishedPodsAsync(run.TakeCensusAsync)) { IsDrawn = false },
         new("no-free-address", (run, _) => run.Shortages.TakeAllAddressesAsync()) { IsDrawn = false },
+        new("renew-authority", (run, _) => run.Chores.RenewAuthorityAsync()) { IsDrawn = false },
     ];
 
     public static IReadOnlyList<YearStep> All { get; } =
