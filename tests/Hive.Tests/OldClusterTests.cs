@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Hive.Configuration;
+using Hive.Platform;
 using Hive.Platform.Certificates;
 using Hive.TestKit;
 using Xunit;
@@ -94,6 +95,21 @@ public sealed class OldClusterTests
             var answer = await cluster.Client.GetAsync("/hive/v1/why", CancellationToken.None);
             return $"{answer.Body}".Contains("refuse the drone of node drone-1, because its certificate expired", StringComparison.Ordinal);
         }, "the node's trouble names the certificate");
+    }
+
+    [Fact]
+    public async Task Command_waits_while_a_member_renews_the_certificates()
+    {
+        await using TestCluster cluster = await TestCluster.CreateAsync(Tool.Hive, [], queens: 1, drones: 1);
+        Task<int> command;
+        using (await DirectoryLock.TakeAsync(cluster.Pki, CancellationToken.None))
+        {
+            // The command awaits nothing but the lock.
+            command = Local.CertificatesCommand.Create().Parse(["--cluster", FileOf(cluster)]).InvokeAsync();
+            Assert.False(command.IsCompleted);
+        }
+
+        Assert.Equal(0, await command.WaitAsync(Poll.Limit));
     }
 
     private static string FileOf(TestCluster cluster) => Path.Combine(cluster.Folder, "cluster.json");

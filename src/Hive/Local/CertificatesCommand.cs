@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Security.Cryptography.X509Certificates;
 using Hive.Configuration;
 using Hive.Context;
+using Hive.Platform;
 using Hive.Platform.Certificates;
 using Hive.Terminal;
 
@@ -23,17 +24,22 @@ internal static class CertificatesCommand
         {
             ClusterOption.File, renew,
         };
-        command.SetAction((parsed, cancellation) => ErrorEdge.RunAsync(() =>
+        command.SetAction((parsed, cancellation) => ErrorEdge.RunAsync(async () =>
         {
             ClusterFile cluster = ClusterOption.Load(parsed.GetValue(ClusterOption.File) ?? "cluster.json");
-            CertificateFolder folder = ClusterCertificates.Ensure(cluster, TimeProvider.System.GetUtcNow());
+            CertificateFolder folder = ClusterCertificates.FolderOf(cluster);
+
+            // A running queen or drone renews the same files.
+            bool canIssue = folder.HasAuthority && folder.AuthorityProblem() is null;
+            using DirectoryLock? held = canIssue ? await DirectoryLock.TakeAsync(folder.Path, cancellation) : null;
+            ClusterCertificates.Ensure(cluster, TimeProvider.System.GetUtcNow());
             if (parsed.GetValue(renew)) RenewAuthority(cluster, folder);
             (string? kubeconfig, string profile) = ClusterCertificates.WriteClients(cluster, folder);
             Console.WriteLine($"certificates: {folder.Path}");
             if (kubeconfig is not null) Console.WriteLine($"kubeconfig:   {kubeconfig}");
             Console.WriteLine($"profile:      {profile}");
             TellEndOfAuthority(folder, isRenewed: parsed.GetValue(renew));
-            return Task.FromResult(0);
+            return 0;
         }, cancellation));
         return command;
     }

@@ -28,6 +28,7 @@ internal sealed class Shortages(AgingMachine cluster)
         await Poll.UntilAsync(
             () => freeBefore - FreeMebibytes() < RootMebibytes,
             () => $"the census finds that finished pods keep {freeBefore - FreeMebibytes()} MiB of the disk");
+        await cluster.Client.UntilSaysAsync($"/api/v1/namespaces/{Space}/pods/greedy-0", "Succeeded");
         ToolResult log = await cluster.KubectlAsync(null, "logs", "greedy-0", "-n", Space);
         Assert.Contains("done", log.Must().Output, StringComparison.Ordinal);
         await cluster.DeleteAsync($"/api/v1/namespaces/{Space}");

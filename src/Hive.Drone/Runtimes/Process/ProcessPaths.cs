@@ -46,7 +46,7 @@ internal sealed class ProcessPaths(string root)
     public string Shares(PodUid uid, int attempt) =>
         Path.Combine(Pod(uid), string.Create(CultureInfo.InvariantCulture, $"shares.{attempt}"));
 
-    /// <summary>The name of a container has no dot.</summary>
+    /// <summary>True for the folder of what a pod's containers share. No container has such a name, because of the dot.</summary>
     public static bool IsShares(string folder) => Path.GetFileName(folder).StartsWith("shares.", StringComparison.Ordinal);
 
     public string Container(ContainerId id) =>
