@@ -42,7 +42,7 @@ internal sealed class DockerListing(Func<string[]?, CancellationToken, Task<ILis
         HostTime? due = mayHaveMissedEvents ? null : _wholeListAt;
         bool isWhole = due is null || now >= due.Value;
 
-        // If the engine does not answer, the touched ids are lost.
+        // If the engine does not answer, the touched ids are lost. The next list must then be whole.
         _wholeListAt = null;
         IList<ContainerListResponse> answer = await ask(isWhole ? null : [.. doubtful.DefaultIfEmpty(NoId)], cancellation);
         _wholeListAt = isWhole ? now + WholeListEvery : due;

@@ -28,7 +28,7 @@ internal sealed class SpareFiles(
     /// </summary>
     private const long UnknownLayerBytes = 10L << 30;
 
-    /// <summary>The runtime's own files of a container. Docker has about 30, which count when inodes are short.</summary>
+    /// <summary>An estimate of the runtime's own files for one container. They matter when inodes are short.</summary>
     private const long RecordBytes = 128 << 10;
 
     private const long LargePodBytes = 4 << 20;

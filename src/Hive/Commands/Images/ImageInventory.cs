@@ -37,21 +37,25 @@ internal sealed class ImageInventory(KubernetesClient client)
     }
 
     /// <summary>Lists a kind in all namespaces. It is empty if the queens do not know the kind yet.</summary>
-    public async Task<IReadOnlyList<T>> ListAsync<T>(CancellationToken cancellation) where T : HiveObject, new()
+    public Task<IReadOnlyList<T>> ListAsync<T>(CancellationToken cancellation) where T : HiveObject, new() =>
+        ListAsync<T>(mayBeForbidden: false, cancellation);
+
+    private async Task<IReadOnlyList<T>> ListAsync<T>(bool mayBeForbidden, CancellationToken cancellation) where T : HiveObject, new()
     {
         KindDefinition kind = KindOf<T>.Definition;
         string root = kind.Group.Length == 0 ? "/api" : $"/apis/{kind.Group}";
         ApiAnswer answer = await client.GetAsync($"{root}/{kind.Version}/{kind.Plural}", cancellation);
-        if (answer.Code == 404) return [];
+        if (answer.Code == 404 || (answer.Code == 403 && mayBeForbidden)) return [];
         if (!answer.Ok) throw new UsageException($"the {kind.Plural} cannot be listed: {answer.Message}");
         IEnumerable<JsonObject> items = (answer.Body?["items"] as JsonArray ?? []).OfType<JsonObject>();
         return [.. items.Select(item => HiveJson.Read<T>(HiveJson.WriteNode(item)).Value).OfType<T>()];
     }
 
+    /// <summary>Earlier releases needed no right to list ReplicaSets, so a user without it gets none.</summary>
     private async Task<ILookup<string, string>> FormerUsersAsync(CancellationToken cancellation)
     {
         IEnumerable<(string Record, string User)> uses =
-            from revision in await ListAsync<ReplicaSet>(cancellation)
+            from revision in await ListAsync<ReplicaSet>(mayBeForbidden: true, cancellation)
             from owner in revision.Metadata.OwnerReferences.Where(owner => owner.Kind == nameof(Deployment))
             from record in PushedImages.NamedBy(revision)
             select (record, $"{revision.Namespace}/deployment/{owner.Name}");
