@@ -101,10 +101,7 @@ public abstract class EnginePodTests(IContainerEngine engine)
         string signs = Directory.CreateDirectory(Path.Combine(drone.Directory, "signs")).FullName;
         Volume[] volumes = [new() { Name = "signs", HostPath = new() { Path = signs } }];
         drone.Queens.Put(pod with { Spec = pod.Spec with { RestartPolicy = "Never", Volumes = volumes } });
-        string[] FindWritten() => [.. File.ReadLines("/proc/self/mountinfo")
-            .Select(mount => ContainerPaths.FindUpperFolder(mount.Split(',')))
-            .Select(layer => $"{layer}/written")
-            .Where(File.Exists)];
+        string[] FindWritten() => [.. WritableLayers().Select(layer => $"{layer}/written").Where(File.Exists)];
         await drone.UntilAsync("the file is written", () => FindWritten().Length > 0);
         string written = FindWritten()[0];
 
@@ -112,6 +109,17 @@ public abstract class EnginePodTests(IContainerEngine engine)
 
         await drone.UntilAsync("the file is gone", () => !File.Exists(written));
         Assert.Equal("done\n", await drone.LogAsync("job/main", 1));
+    }
+
+    /// <summary>Hive's own overlays name their layers by descriptors, and keep the writable one beside the mount point.</summary>
+    private static IEnumerable<string> WritableLayers()
+    {
+        foreach (string mount in File.ReadLines("/proc/self/mountinfo"))
+        {
+            if (ContainerPaths.FindUpperFolder(mount.Split(',')) is not { } layer) continue;
+            bool isOwn = layer.StartsWith("/proc/", StringComparison.Ordinal);
+            yield return isOwn ? Path.GetFullPath("../upper", mount.Split(' ')[4]) : layer;
+        }
     }
 
     /// <summary>The route to a pod ends with its interface. Another one marks the address as taken.</summary>
