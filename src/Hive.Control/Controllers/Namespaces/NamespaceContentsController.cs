@@ -37,25 +37,23 @@ public sealed class NamespaceContentsController : IController
         }),
         new(Resources.Of<Secret>(), static (in change, _, wake) =>
         {
-            if (IsToken(change.After)) wake.Add(new ObjectKey(Resources.Namespaces, "", change.Key.Namespace));
+            if (IsToken(change.After)) wake.Add(change.Key);
         }),
         new(Resources.ClusterCa, static (in _, view, wake) =>
         {
             foreach (var ns in view.All<Namespace>()) wake.Add(ns.Key);
+            foreach (var token in view.All<Secret>().Where(IsToken)) wake.Add(token.Key);
         }),
     ];
 
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
     {
+        if (key.Resource != Resources.Namespaces) return ReconcileToken(view, key, now);
         if (view.Find<Namespace>(key) is not { IsTerminating: false } ns) return Plan.Nothing;
         var plan = new PlanBuilder(view, now, Name) { IsDivisible = true };
         if (view.Find<ServiceAccount>(key.Name, AccountName) is null)
             plan.Create(new ServiceAccount { Metadata = new ObjectMeta { Name = AccountName, Namespace = key.Name } });
-        if (view.Find<TextRecord>(Certificate) is { } certificate)
-        {
-            KeepCertificate(view, plan, key.Name, certificate.Value.Text);
-            KeepCertificateOfTokens(view, plan, key.Name, certificate.Value.Text);
-        }
+        if (view.Find<TextRecord>(Certificate) is { } certificate) KeepCertificate(view, plan, key.Name, certificate.Value.Text);
         if (plan.Count > 0) plan.Pin(ns.Key);
         return plan.Build();
     }
@@ -78,17 +76,18 @@ public sealed class NamespaceContentsController : IController
         }
     }
 
-    private static void KeepCertificateOfTokens(IView view, PlanBuilder plan, string ns, string pem)
+    private Plan ReconcileToken(IView view, ObjectKey key, Stamp now)
     {
-        plan.Writer = ControllerWriter.Shared;
-        foreach (Stored<Secret> stored in view.All<Secret>(ns).Where(IsToken))
-        {
-            Secret secret = stored.Value;
-            bool isOutdated = secret.Data.TryGetValue(CertificateFile, out Bytes present) && IsEarlierCopy($"{present}", pem);
-            if (!isOutdated || secret.Immutable == true) continue;
-            if (!plan.HasRoomOrLooksAgain()) return;
-            plan.Replace(stored, secret with { Data = secret.Data.With(CertificateFile, Bytes.FromText(pem)) });
-        }
+        if (view.Find<Secret>(key) is not { } stored || !IsToken(stored)) return Plan.Nothing;
+        if (view.Find<TextRecord>(Certificate) is not { } certificate) return Plan.Nothing;
+        Secret secret = stored.Value;
+        string pem = certificate.Value.Text;
+        bool isOutdated = secret.Data.TryGetValue(CertificateFile, out Bytes present) && IsEarlierCopy($"{present}", pem);
+        if (!isOutdated || secret.Immutable == true) return Plan.Nothing;
+
+        var plan = new PlanBuilder(view, now, Name) { Writer = ControllerWriter.Shared };
+        plan.Replace(stored, secret with { Data = secret.Data.With(CertificateFile, Bytes.FromText(pem)) });
+        return plan.Build();
     }
 
     private static bool IsToken(Stored? record) =>
