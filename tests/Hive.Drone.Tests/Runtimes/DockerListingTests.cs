@@ -21,8 +21,39 @@ public sealed class DockerListingTests
         await ListAsync();
         _states["server"] = "exited";
 
-        Assert.Equal("ended exited, server exited", await ListAsync());
+        Assert.Equal("ended exited, server exited", await ListAsync(DockerListing.QuietListEvery));
         Assert.Equal(["server"], _lastAsked!);
+    }
+
+    [Fact]
+    public async Task Quiet_engine_is_not_asked_each_second()
+    {
+        await ListAsync();
+        _isSilent = true;
+
+        Assert.Equal("ended exited, server running", await ListAsync(TimeSpan.FromSeconds(1)));
+    }
+
+    [Fact]
+    public async Task End_that_is_listed_after_its_event_shows_in_the_next_list()
+    {
+        await ListAsync();
+        _listing.Touch("server");
+        await ListAsync();
+        _states["server"] = "exited";
+
+        Assert.Equal("ended exited, server exited", await ListAsync(TimeSpan.FromSeconds(1)));
+    }
+
+    [Fact]
+    public async Task Running_container_that_one_list_leaves_out_is_in_the_next()
+    {
+        await ListAsync();
+        _states.Remove("server");
+        await ListAsync(DockerListing.QuietListEvery);
+        _states["server"] = "running";
+
+        Assert.Equal("ended exited, server running", await ListAsync(DockerListing.QuietListEvery));
     }
 
     [Fact]
