@@ -9,25 +9,25 @@ namespace Hive.Drone.Runtimes;
 /// </summary>
 internal static class EngineLayers
 {
-    public static async Task EmptyAsync(IContainerRuntime engine, ObservedPod pod, CancellationToken cancellation)
+    /// <summary>Returns a warning for each container whose files stay until its removal.</summary>
+    public static async Task<List<OrderWarning>> EmptyAsync(IContainerRuntime engine, ObservedPod pod, CancellationToken cancellation)
     {
+        List<OrderWarning> warnings = [];
         foreach (ObservedContainer ended in pod.Containers.Where(container => container.Phase == ContainerPhase.Exited))
         {
             ContainerPaths? paths = await engine.FindPathsAsync(ended.RuntimeId, cancellation);
-            if (Directory.Exists(paths?.Layer)) TryEmpty(paths.Layer);
+            if (!Directory.Exists(paths?.Layer)) continue;
+            try
+            {
+                using DirectoryHandle folder = DirectoryHandle.Open(paths.Layer);
+                folder.Empty();
+            }
+            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+            {
+                // A drone without root cannot delete the files of other users. The pod's volumes must not wait for that.
+                warnings.Add(new OrderWarning("FilesKept", $"the files of a container stay until the pod is deleted: {failure.Message}"));
+            }
         }
-    }
-
-    private static void TryEmpty(string layer)
-    {
-        try
-        {
-            using DirectoryHandle folder = DirectoryHandle.Open(layer);
-            folder.Empty();
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            // A drone without root cannot delete the files of other users. They go with the container, and the pod's volumes must not wait.
-        }
+        return warnings;
     }
 }

@@ -108,11 +108,8 @@ public interface IContainerRuntime : IImageSource, IFeatureSource, IAsyncDisposa
     /// containers stay listed, with their logs. An engine has freed all but the files when it stopped them.
     /// </summary>
     /// <param name="seen">The last observation of the pod.</param>
-    async Task<OrderOutcome> ReleaseAsync(ObservedPod seen, CancellationToken cancellation)
-    {
-        await EngineLayers.EmptyAsync(this, seen, cancellation);
-        return OrderOutcome.Done;
-    }
+    async Task<OrderOutcome> ReleaseAsync(ObservedPod seen, CancellationToken cancellation) =>
+        OrderOutcome.Done with { Warnings = await EngineLayers.EmptyAsync(this, seen, cancellation) };
 
     /// <summary>Removes a stopped container or sandbox. Returns Done if there is none.</summary>
     Task<OrderOutcome> RemoveAsync(string runtimeId, CancellationToken cancellation);

@@ -84,7 +84,8 @@ internal sealed class OrderCarrier(
         OrderOutcome released = order.KeepsFiles ? OrderOutcome.Done : await runtime.ReleaseAsync(seen, cancellation);
         if (released.Result != OrderResult.Done) return released;
         ControlGroups.RemoveForPod(runtime.ControlGroup, order.Pod);
-        return await volumes.CleanUpAsync(order, cancellation);
+        OrderOutcome cleaned = await volumes.CleanUpAsync(order, cancellation);
+        return released.Warnings.Count == 0 ? cleaned : cleaned with { Warnings = released.Warnings };
     }
 
     /// <summary>Warnings about a specification are told once it runs.</summary>
