@@ -16,6 +16,9 @@ internal sealed class YearsRun(BedContext context) : TestBed
     /// <summary>After half as many pods, all that is kept has reached its bound.</summary>
     private const int PodsThatFillAll = 10_000;
 
+    /// <summary>The usual history of the store is full only after half time.</summary>
+    private const string HistoryMebibytes = "16";
+
     /// <summary>With fewer counts, a quarter of the run would not have each step.</summary>
     private static readonly int FewestCounts = 4 * YearStep.All.Count(step => step.IsDrawn);
 
@@ -47,6 +50,7 @@ internal sealed class YearsRun(BedContext context) : TestBed
         await _rack.FoundAsync(context.Cancellation);
         _cluster = new AgingMachine(_rack, context.Cancellation);
         await Cluster.Client.UntilNodesAreReadyAsync(1);
+        await Cluster.HiveAsync("kv", "retention", "--free-mib", HistoryMebibytes);
         Chores = new Chores(Cluster, Staying);
         await Chores.SetUpAsync();
     }
