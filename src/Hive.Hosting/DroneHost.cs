@@ -145,7 +145,7 @@ internal sealed class DroneHost : IAsyncDisposable
     private static NodeNetworkOptions NetworkOf(ClusterFile cluster, DroneOptions options, ILogger log) => new()
     {
         Node = options.NodeName,
-        Cluster = ClusterIdentity.Of(options.Authority),
+        Cluster = new ClusterIdentityFile(options.DataDirectory, options.Authority).Read(),
         Address = MachineAddress.Of(options),
         ServiceRanges = cluster.ServiceRanges,
         DataDirectory = options.DataDirectory,

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Hive.Client.Connections;
 using Hive.Configuration;
@@ -92,13 +93,31 @@ public sealed class AuthorityRenewalTests : IDisposable
     {
         CertificateFolder folder = ClusterCertificates.Ensure(Cluster, Now);
         using X509Certificate2 first = folder.LoadAuthority();
-        string ofEarlierReleases = first.GetCertHashString(System.Security.Cryptography.HashAlgorithmName.SHA256);
+        string ofEarlierReleases = first.GetCertHashString(HashAlgorithmName.SHA256);
 
         Assert.True(ClusterCertificates.RenewAuthority(folder, Now.AddYears(7)));
         Assert.True(ClusterCertificates.RenewAuthority(folder, Now.AddYears(14)));
 
         using X509Certificate2 third = folder.LoadAuthority();
         Assert.Equal((ofEarlierReleases, ofEarlierReleases), (ClusterIdentity.Of(first), ClusterIdentity.Of(third)));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Drone_keeps_its_identity_while_the_key_of_the_authority_stays(bool hasSameKey)
+    {
+        using ECDsa key = ECDsa.Create(), otherKey = ECDsa.Create();
+        X509Certificate2 Sign(ECDsa signer, int years) =>
+            new CertificateRequest("CN=own", signer, HashAlgorithmName.SHA256).CreateSelfSigned(Now, Now.AddYears(years));
+        using X509Certificate2 first = Sign(key, years: 1), second = Sign(hasSameKey ? key : otherKey, years: 2);
+        string folder = Directory.CreateDirectory(_scratch["drone"]).FullName;
+        new ClusterIdentityFile(folder, first).Record();
+
+        var file = new ClusterIdentityFile(folder, second);
+        file.Record();
+
+        Assert.Equal(ClusterIdentity.Of(hasSameKey ? first : second), file.Read());
     }
 
     [Fact]

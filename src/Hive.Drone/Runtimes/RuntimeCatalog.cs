@@ -34,7 +34,7 @@ public static class RuntimeCatalog
     internal static async Task<(IContainerRuntime Runtime, string? Problem)> OpenAsync(
         RuntimeChoice runtime, DroneOptions options, string machineBoot, CancellationToken cancellation)
     {
-        string cluster = ClusterIdentity.Of(options.Authority)[..16].ToLowerInvariant();
+        string cluster = new ClusterIdentityFile(options.DataDirectory, options.Authority).Read()[..16].ToLowerInvariant();
         string folder = FolderOf(runtime, options.DataDirectory);
         switch (runtime)
         {

@@ -4,6 +4,7 @@ using Hive.Drone.Runtimes;
 using Hive.Drone.Runtimes.Containerd;
 using Hive.Drone.Runtimes.Process;
 using Hive.Platform;
+using Hive.Platform.Certificates;
 
 namespace Hive.Drone.Shell;
 
@@ -42,7 +43,7 @@ internal static class RuntimeSelection
             options.Log.Notice($"this drone has used {runtime.Abilities.Title} so far, and is not ready until that answers ({problem}). "
                 + "To go on without it, set \"runtime\": \"process\" for this drone in the cluster file");
         }
-        if (runtime.Name != Recorded(place)) Record(FileOf(place), runtime.Name, options);
+        Record(place, runtime.Name, options);
         return runtime;
     }
 
@@ -107,11 +108,12 @@ internal static class RuntimeSelection
         return RuntimeChoice.Process;
     }
 
-    private static void Record(string file, string runtime, DroneOptions options)
+    private static void Record(RuntimePlace place, string runtime, DroneOptions options)
     {
         try
         {
-            WholeFiles.Write(file, Encoding.UTF8.GetBytes(runtime + "\n"));
+            if (runtime != Recorded(place)) WholeFiles.Write(FileOf(place), Encoding.UTF8.GetBytes(runtime + "\n"));
+            new ClusterIdentityFile(options.DataDirectory, options.Authority).Record();
         }
         catch (IOException failure)
         {
