@@ -165,6 +165,9 @@ internal sealed class ReplicaWorker(string name, ReplicaSite site, IReplicaStore
     {
         if (Order?.Record is not { } record) return true;
         bool isPrimary = record.Primary == site.Node && !record.IsEnded;
-        return !isPrimary && Replica.Report is { HasImage: false, IsBroken: false, Problem: null };
+
+        // After a restore, the leader waits until no other node than the primary reports a pod.
+        bool isAwaited = record.Primary != site.Node && Replica.Report is { IsHeld: true };
+        return !isPrimary && !isAwaited && Replica.Report is { HasImage: false, IsBroken: false, Problem: null };
     }
 }
