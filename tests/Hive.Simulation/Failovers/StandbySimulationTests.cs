@@ -23,6 +23,10 @@ public sealed class StandbySimulationTests
         Assert.Null(Run.Execute(new RunOptions(268) { Scenario = Scenario.Standby }).Broken);
 
     [Fact]
+    public void Empty_standby_that_had_no_session_reports_no_pod_later() =>
+        Assert.Null(Run.Execute(new RunOptions(282292739) { Scenario = Scenario.Standby }).Broken);
+
+    [Fact]
     public void Deleted_copy_of_a_former_primary_is_found() =>
         Assert.True(MutantTable.IsNoticed(Mutant.FormerCopyIsNotKept, from: 1, limit: 30));
 }
