@@ -58,6 +58,20 @@ public sealed class PrimaryPlannerTests
         Assert.Equal("a", next[1].LastFailover!.From);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Restored_rollback_goes_on_only_if_a_partner_has_gone_back(bool hasGoneBack)
+    {
+        var change = new StandbyChange(StandbyChangeKind.Rollback, At(1));
+        StandbyRecord data = hasGoneBack ? Data with { Base = At(1) } : Data with { Change = change };
+        static VolumeStanding Restored(StandbyRecord record) => Volume(record with { IsUnconfirmed = true }, Serving(1, 2), Copy(2));
+
+        StandbyRecord[] next = Plan(Restored(data), Restored(Log with { Change = change }));
+
+        Assert.Equal((false, hasGoneBack ? change : null), (next[1].IsUnconfirmed, next[1].Change));
+    }
+
     [Fact]
     public void Partners_without_a_common_moment_wait_for_a_user()
     {

@@ -143,7 +143,7 @@ public static class RestoreRules
             IsUnconfirmed = false,
             HasCopy = false,
             LateSince = null,
-            Change = changesClass ? record.Change : null,
+            Change = changesClass || IsRollbackHalfDone(record, group) ? record.Change : null,
             Target = null,
             Problem = null,
             Prepared = null,
@@ -153,6 +153,15 @@ public static class RestoreRules
             PendingRollback = null,
             UndoPoints = [.. record.UndoPoints.Select(point => point with { From = 0, Until = 0 })],
         };
+    }
+
+    /// <summary>True if a partner has gone back to the goal of this record's rollback. Their node has stored only that record.</summary>
+    private static bool IsRollbackHalfDone(StandbyRecord record, VolumeGroup group)
+    {
+        if (record.Change is not { Kind: StandbyChangeKind.Rollback, Snapshot: { } goal }) return false;
+        bool HasGoneBack(StandbyRecord partner) => partner is { Change: null, Base: { } start } && start.SharesMomentWith(goal);
+
+        return group.Volumes.Any(volume => record.Partners.Contains(volume.Name) && HasGoneBack(volume.Record));
     }
 
     private static StandbyRecord Adopt(StandbyRecord newer, VolumeStanding volume, VolumeGroup group)
