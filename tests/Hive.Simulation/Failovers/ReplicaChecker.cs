@@ -11,6 +11,9 @@ namespace Hive.Simulation.Failovers;
 /// <summary>Plays the database in the running containers, and checks the files on which each one starts.</summary>
 internal sealed class ReplicaChecker
 {
+    /// <summary>The time from a standby's report until a former standby has carried out the order that rests on it.</summary>
+    private static readonly TimeSpan OrderTakes = TimeSpan.FromSeconds(1);
+
     private readonly PodsWorld _world;
     private readonly Dictionary<string, WriteLedger> _ledgers = [];
     private readonly List<Writer> _writers = [];
@@ -20,6 +23,9 @@ internal sealed class ReplicaChecker
 
     /// <summary>All writes that the writable copy of an epoch has ever had, in any history of its node.</summary>
     private readonly Dictionary<(string Folder, string Node, long? Epoch), BigInteger> _writesOfCopies = [];
+
+    /// <summary>Writes that a restore has left only on former standbys, whose removal the leader may have ordered already.</summary>
+    private readonly List<(string Folder, BigInteger Writes, TimeSpan Until)> _beingRemoved = [];
     private bool _acceptsMixedMoments;
     private bool _isRestoringQueens;
 
@@ -90,6 +96,9 @@ internal sealed class ReplicaChecker
     public void CheckKept()
     {
         if (HasCopyTakenOver) return;
+        foreach ((string folder, BigInteger writes, _) in _beingRemoved) LedgerOf(folder).GiveUp(writes & ~WritesOn(_world.Drones, folder));
+        _beingRemoved.RemoveAll(removal => removal.Until <= _world.Timeline.Now);
+
         foreach ((string folder, WriteLedger ledger) in _ledgers) ledger.CheckKept(WritesOn(_world.Drones, folder));
     }
 
@@ -101,6 +110,7 @@ internal sealed class ReplicaChecker
         // The administrator will discard a second machine of a node's name.
         SimDrone[] nodes = [.. _world.Drones.GroupBy(one => one.Name).Select(machines => machines.First())];
         foreach ((string folder, WriteLedger ledger) in _ledgers) ledger.GiveUp(~WritesOn(nodes, folder));
+        foreach (Stored<PersistentVolume> volume in _world.Witness.View.All<PersistentVolume>()) NoteRemovals(volume.Value, nodes);
     }
 
     /// <summary>The next changes of records are no decisions of Hive.</summary>
@@ -141,6 +151,15 @@ internal sealed class ReplicaChecker
     private static BigInteger WritesOn(IEnumerable<SimDrone> drones, string folder) => drones
         .Select(drone => drone.Disk.Claims.Images.ByFolder.GetValueOrDefault(folder)?.AllWrites ?? 0)
         .Aggregate(BigInteger.Zero, (all, writes) => all | writes);
+
+    private void NoteRemovals(PersistentVolume volume, SimDrone[] nodes)
+    {
+        if (StandbyStorage.RecordOf(volume) is not { HasCopy: true } record) return;
+        string folder = LocalStorage.FolderOf(volume)!;
+        BigInteger onFormer = WritesOn(nodes.Where(node => record.Retired.Contains(node.Name)), folder);
+        BigInteger onOthers = WritesOn(nodes.Where(node => !record.Retired.Contains(node.Name)), folder);
+        _beingRemoved.Add((folder, onFormer & ~onOthers, _world.Timeline.Now + OrderTakes));
+    }
 
     private void CheckStart(Writer writer)
     {
