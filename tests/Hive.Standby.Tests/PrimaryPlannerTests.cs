@@ -363,6 +363,22 @@ public sealed class PrimaryPlannerTests
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Primary_of_another_history_needs_the_known_snapshot_despite_its_higher_numbers(bool hasSnapshot)
+    {
+        const long Known = StandbyLimits.LeastMountId, Unlisted = Known + 1;
+        VolumeBranch[] branches = [new(Well.Epoch, Well.Epoch, "a"), new(Known, Well.Epoch, "a")];
+        StandbyRecord record = Well with { Branches = branches, Reached = new(At(3), Known) };
+        Dictionary<string, long> labels = new() { [$"{At(3)}"] = Known, [$"{At(9)}"] = Unlisted };
+        ReplicaReport primary = (hasSnapshot ? Serving(3, 9) : Serving(9)) with { Record = record, Labels = labels, Mount = Unlisted + 1 };
+
+        StandbyRecord next = Plan(Volume(record, primary, Copy()))[0];
+
+        Assert.Equal(hasSnapshot, next.Setback is null);
+    }
+
+    [Theory]
     [InlineData(60, "b")]
     [InlineData(61, "a")]
     public void Standby_without_a_confirmed_snapshot_takes_over_only_within_the_limit(int gapSeconds, string primary)

@@ -122,7 +122,18 @@ internal static class HistoryRules
     {
         if (volume.PrimaryTip is not { } tip) return true;
         bool hasRival = volume.SnapshotsOn(volume.Record.Primary).Any(wanted.Snapshot.IsRivalOf);
-        return hasRival || volume.History.Lacks(tip, wanted);
+        return hasRival || volume.History.Lacks(tip, wanted) || MayLack(volume, tip, wanted);
+    }
+
+    /// <summary>
+    /// True if the primary's files are of another history, and nothing proves that they have a snapshot's
+    /// writes. A higher number is no proof, because each history counts on its own.
+    /// </summary>
+    private static bool MayLack(VolumeStanding volume, SnapshotPlace tip, SnapshotPlace wanted)
+    {
+        if (wanted.Snapshot.Epoch != tip.Snapshot.Epoch || !volume.History.IsForked(tip)) return false;
+        bool hasSnapshot = volume.SnapshotsOn(volume.Record.Primary).Contains(wanted.Snapshot);
+        return !hasSnapshot && !volume.History.Contains(tip, wanted);
     }
 
     private static StandbyRecord? Admit(VolumeStanding volume, VolumeGroup group)
