@@ -15,13 +15,15 @@ public static class Engines
 
     public static string Name(Runtime runtime) => runtime.ToString().ToLowerInvariant();
 
-    public static void Install(Machine machine, Runtime runtime)
+    /// <param name="plainRegistry">A registry that Docker may call without TLS.</param>
+    public static void Install(Machine machine, Runtime runtime, string? plainRegistry = null)
     {
         string data = Path.Combine(machine.Disk, "engine"), settings = data + ".settings";
         if (runtime == Runtime.Docker)
         {
             Needs.Program("dockerd");
-            File.WriteAllText(settings, $$"""{"data-root": "{{data}}"}""");
+            string registries = plainRegistry is null ? "" : $"\"{plainRegistry}\"";
+            File.WriteAllText(settings, $$"""{"data-root": "{{data}}", "insecure-registries": [{{registries}}]}""");
             // The containerd of a killed Docker ends with it, but the next Docker would wait for the process in this file.
             machine.Install(
                 Machine.Engine, "sh", "-c", "rm -f /run/docker/containerd/containerd.pid; exec dockerd --config-file $0", settings);

@@ -26,6 +26,9 @@ public sealed record RackOptions(Runtime Runtime, string Program, string Logs, p
 
     /// <summary>A limit of memory that the queen and the drone of each machine share.</summary>
     public int? MemberMemoryMebibytes { get; init; }
+
+    /// <summary>A registry that the first three machines' Docker may call without TLS.</summary>
+    public string? PlainRegistry { get; init; }
 }
 
 /// <summary>A cluster of three machines on a <see cref="Site"/>, each with a queen and a drone. Needs root.</summary>
@@ -242,7 +245,7 @@ public sealed partial class Rack(RackOptions options, Action<string> say) : IAsy
             (await Tool.RunAsync("cp", ["-a", firstFiles + "/.", disk])).Must();
             machine.Install(service, Service(service, number, disk));
         }
-        Engines.Install(machine, options.Runtime);
+        Engines.Install(machine, options.Runtime, options.PlainRegistry);
     }
 
     private string[] Service(string service, int number, string disk)

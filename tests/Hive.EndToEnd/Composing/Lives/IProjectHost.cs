@@ -1,0 +1,26 @@
+namespace Hive.EndToEnd.Composing.Lives;
+
+/// <summary>Docker or Hive, with the commands that the owner of the project types.</summary>
+internal interface IProjectHost
+{
+    string Name { get; }
+
+    /// <summary>The address that the visitor calls.</summary>
+    string Address { get; }
+
+    /// <summary>True if the visitor must be served as soon as <see cref="UpAsync"/> has returned.</summary>
+    bool PromisesReadiness { get; }
+
+    Task UpAsync(bool pulls);
+
+    Task DownAsync();
+
+    /// <summary>Makes the backend end with an error.</summary>
+    Task CrashAsync();
+
+    /// <summary>Cuts the power of all machines, and switches them on again.</summary>
+    Task RebootAsync();
+
+    /// <summary>Takes the backend away from its machine, if there is another one.</summary>
+    Task DrainAsync();
+}

@@ -1,0 +1,203 @@
+using System.Diagnostics;
+using Hive.EndToEnd.Holdings;
+using Hive.EndToEnd.Suites;
+using Hive.TestKit;
+using Hive.TestKit.Racks;
+using Xunit;
+
+namespace Hive.EndToEnd.Composing.Lives;
+
+/// <summary>One project on Hive, and on Docker too. After each step, both must give the answers of <see cref="SiteProject"/>.</summary>
+internal sealed class LivesRun : TestBed
+{
+    private const int DiskMebibytes = 1536;
+
+    private static readonly string Registry = $"{Site.Address(Site.Client)}:5000";
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90), VisitPause = TimeSpan.FromMilliseconds(100);
+
+    private readonly DirectoryInfo _home = Directory.CreateTempSubdirectory("lives-");
+    private readonly List<IProjectHost> _hosts = [];
+    private readonly BedContext _context;
+    private readonly SiteProject _project;
+    private readonly Rack _rack;
+    private readonly HiveHost _hive;
+    private Machine? _dockerMachine;
+    private Process? _registry;
+    private Caller? _visitor;
+    private int _builtImages = 1;
+
+    public LivesRun(BedContext context)
+    {
+        _context = context;
+        _project = new SiteProject(Path.Combine(_home.FullName, "site"), Registry);
+        RackOptions options = context.Call.RackOptions(context.Logs) with
+        {
+            Settings = [("registryMirrors", $"{Registry}=http://{Registry}")],
+            DiskMebibytes = DiskMebibytes,
+            HasTrueClocks = true,
+            PlainRegistry = Registry,
+        };
+        _rack = new Rack(options, context.Say);
+        _hive = new HiveHost(_rack, _project, context);
+    }
+
+    private Caller Visitor => _visitor!;
+
+    public override async Task StartAsync()
+    {
+        await _rack.StartAsync(_context.Cancellation);
+        _visitor = new Caller(_rack.Site);
+        await StartRegistryAsync();
+        await PublishAsync("programs:1", version: 0);
+        await PublishAsync($"app:{_project.Tag}", _project.Image);
+        if (_context.Call.Get(LivesSuite.Compose) is { } compose) await StartDockerAsync(compose);
+        _hosts.Add(_hive);
+        await Wait.UntilAsync(_rack.View.NodesProblemAsync, _context.Cancellation);
+        await UpAsync(_ => { });
+        await JudgeAsync();
+    }
+
+    public override async Task<Shortfall[]> PlayAsync(Round round)
+    {
+        await ((LifeStep)round.Moves.Single().Step).RunAsync(this);
+        await JudgeAsync();
+        return [];
+    }
+
+    public Task OnEachHostAsync(Func<IProjectHost, Task> action) => Task.WhenAll(_hosts.Select(action));
+
+    public async Task UpAsync(Action<SiteProject> change, bool pulls = false)
+    {
+        change(_project);
+        if (_project.HasSeed) _project.Runs++;
+        _project.Save();
+        await OnEachHostAsync(host => host.UpAsync(pulls));
+        foreach (IProjectHost host in _hosts.Where(host => host.PromisesReadiness))
+        {
+            string? problem = await FindProblemAsync(host, countsRuns: false);
+            Assert.True(problem is null, $"after \"Ready.\", {problem}");
+        }
+    }
+
+    /// <summary>The backend has a health check, so its new version must cost no request on Hive.</summary>
+    public async Task ReplaceBackendAsync(Action<SiteProject> change, bool pulls = false)
+    {
+        Task replacing = UpAsync(change, pulls);
+        List<string> failures = [];
+        while (!replacing.IsCompleted)
+        {
+            (bool ok, string text) = await Visitor.AskAsync(StateUrl(_hive));
+            if (!ok) failures.Add(text);
+            await Task.Delay(VisitPause, _context.Cancellation);
+        }
+        await replacing;
+        Assert.True(failures.Count == 0, $"the new version has cost {failures.Count} requests: {failures.FirstOrDefault()}");
+    }
+
+    public async Task ShipAsync(bool isSameTag)
+    {
+        int version = ++_builtImages;
+        int tag = isSameTag ? _project.Tag : version;
+        await PublishAsync($"app:{tag}", version);
+        await ReplaceBackendAsync(project => (project.Tag, project.Image) = (tag, version), pulls: isSameTag);
+    }
+
+    /// <summary>The registry first gets a newer image under the same tag, which a pod on another node must not take.</summary>
+    public async Task DrainAsync()
+    {
+        await PublishAsync($"app:{_project.Tag}", ++_builtImages);
+        await OnEachHostAsync(host => host.DrainAsync());
+        await JudgeAsync();
+        await PublishAsync($"app:{_project.Tag}", _project.Image);
+    }
+
+    public async Task DownAndUpAsync()
+    {
+        await OnEachHostAsync(host => host.DownAsync());
+        await UpAsync(_ => { });
+    }
+
+    public override Task TakeCensusAsync() => Census.MustBeCleanAsync(_rack, _context.Cancellation);
+
+    public override async Task DescribeAsync()
+    {
+        foreach (string command in (string[])["why -n site", "get pods -n site -o wide", "volume list"])
+        {
+            _context.Say((await _rack.HiveAsync(command.Split(' '))).All);
+        }
+    }
+
+    public override async ValueTask DisposeAsync()
+    {
+        _visitor?.Dispose();
+        _registry?.Kill();
+        _registry?.Dispose();
+        if (_dockerMachine is not null) await _dockerMachine.DisposeAsync();
+        await _rack.DisposeAsync();
+        _home.Delete(recursive: true);
+    }
+
+    private static string StateUrl(IProjectHost host) => $"http://{host.Address}:{SiteProject.WebPort}/state";
+
+    /// <summary>Each round ends with an order, which all later rounds must find.</summary>
+    private async Task JudgeAsync()
+    {
+        foreach (IProjectHost host in _hosts)
+        {
+            await Wait.UntilAsync(() => FindProblemAsync(host, countsRuns: true), _context.Cancellation, Patience);
+        }
+        await Wait.UntilAsync(FindTroubleAsync, _context.Cancellation, Patience);
+
+        _project.Orders++;
+        foreach (IProjectHost host in _hosts)
+        {
+            Assert.Equal((true, _project.State), await Visitor.AskAsync(StateUrl(host), post: "{}"));
+        }
+        Assert.Empty(_rack.Machines.SelectMany(machine => machine.TakeCrashes()));
+    }
+
+    private async Task<string?> FindProblemAsync(IProjectHost host, bool countsRuns)
+    {
+        (_, string state) = await Visitor.AskAsync(StateUrl(host));
+        bool isRight = countsRuns ? state == _project.State : state.StartsWith(_project.StateWithoutRuns + ",", StringComparison.Ordinal);
+        if (!isRight) return $"{host.Name} answers \"{state}\", and not \"{_project.State}\"";
+
+        foreach ((string place, string wanted) in _project.Files())
+        {
+            (_, string text) = await Visitor.AskAsync($"http://{host.Address}:{place}");
+            if (text != wanted) return $"{host.Name} serves \"{text}\" at {place}, and not \"{wanted}\"";
+        }
+        return null;
+    }
+
+    private async Task<string?> FindTroubleAsync()
+    {
+        var why = await _rack.View.GetAsync("/hive/v1/why?namespace=site");
+        return $"{why?["verdict"]}" == "healthy" ? null : $"`why` says {why?.ToJsonString()}";
+    }
+
+    private async Task StartDockerAsync(string compose)
+    {
+        string folder = Path.Combine(_home.FullName, "docker");
+        _dockerMachine = new Machine(_rack.Site, Rack.Spare, folder, _context.Logs, (_, _, _) => { }) { HasTrueClock = true };
+        var docker = new DockerHost(_dockerMachine, compose, _project);
+        await docker.StartAsync(Registry, DiskMebibytes);
+        _hosts.Add(docker);
+    }
+
+    private async Task StartRegistryAsync()
+    {
+        string settings = Path.Combine(_home.FullName, "registry.yml");
+        await File.WriteAllTextAsync(settings, $$"""
+            version: 0.1
+            log: {level: fatal, accesslog: {disabled: true} }
+            storage: {filesystem: {rootdirectory: {{_home.FullName}}/registry} }
+            http: {addr: "{{Registry}}"}
+            """);
+        _registry = Tool.Start("nsenter", [$"--net={_rack.Site.Place(Site.Client)}", "docker-registry", "serve", settings]);
+        await Poll.UntilAsync(async () => (await Visitor.AskAsync($"http://{Registry}/v2/")).Ok, "the registry answers");
+    }
+
+    private Task<string> PublishAsync(string image, int version) =>
+        _rack.Site.RunAsync(Site.Client, $"{SiteProject.Sources}/make-image {_home.FullName}/images {Registry}/{image} {version}");
+}

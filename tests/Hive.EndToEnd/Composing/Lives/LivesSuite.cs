@@ -1,0 +1,53 @@
+using System.CommandLine;
+using Hive.EndToEnd.Suites;
+
+namespace Hive.EndToEnd.Composing.Lives;
+
+internal sealed record LifeStep(string Name, Func<LivesRun, Task> RunAsync) : Step(Name)
+{
+    public static IReadOnlyList<LifeStep> All { get; } =
+    [
+        new("same-files", run => run.UpAsync(_ => { })),
+        new("variable", run => run.ReplaceBackendAsync(project => project.Variable++)),
+        new("new-tag", run => run.ShipAsync(isSameTag: false)),
+        new("pull", run => run.ShipAsync(isSameTag: true)),
+        new("page", run => run.UpAsync(project => project.Page++)),
+        new("photo", run => run.UpAsync(project => project.HasPhoto = true)),
+        new("one-off", run => run.UpAsync(project => project.HasSeed = true)),
+        new("add-or-remove", run => run.UpAsync(AddOrRemove)),
+        new("rename", run => run.UpAsync(Rename)),
+        new("share", run => run.UpAsync(project => project.SharesDumps = project.Writer is not null)),
+        new("crash", run => run.OnEachHostAsync(host => host.CrashAsync())),
+        new("reboot", run => run.OnEachHostAsync(host => host.RebootAsync())),
+        new("drain", run => run.DrainAsync()),
+        new("down-and-up", run => run.DownAndUpAsync()),
+    ];
+
+    private static void AddOrRemove(SiteProject project)
+    {
+        project.Writer = project.Writer is null ? "writer" : null;
+        project.Additions++;
+        project.SharesDumps = false;
+    }
+
+    private static void Rename(SiteProject project) => project.Writer = project.Writer switch
+    {
+        null => null,
+        "writer" => "renamed_writer",
+        _ => "writer",
+    };
+}
+
+internal sealed class LivesSuite() : SeededSuite("lives", "a Compose project through its versions, with Docker as the judge")
+{
+    public static readonly Option<string> Compose = SuiteOptions.Program("--compose", "Docker Compose, which then runs the project too");
+
+    public override IReadOnlyList<Step> Steps => LifeStep.All;
+
+    public override string[] Programs =>
+        ["runc", "docker-registry", "skopeo", "/usr/sbin/nginx", "/usr/sbin/php-fpm8.2", "redis-server", "/usr/lib/postgresql"];
+
+    public override Option[] Settings => [SuiteOptions.Runtime, Compose];
+
+    public override TestBed CreateBed(BedContext context) => new LivesRun(context);
+}

@@ -1,0 +1,121 @@
+using Hive.TestKit;
+
+namespace Hive.EndToEnd.Composing.Lives;
+
+/// <summary>The files of the project as its owner changes them, and the answers that its visitor must get.</summary>
+internal sealed class SiteProject(string folder, string registry)
+{
+    public const int WebPort = 8081, ReaderPort = 8082;
+
+    /// <summary>More than a Secret takes.</summary>
+    private const int PhotoBytes = 200_000;
+
+    private const string NginxSettings = """
+        daemon off;
+        user site;
+        pid /tmp/nginx.pid;
+        events {}
+        http {
+          upstream backend { server php:9000; }
+          server {
+            root /www;
+            location /state {
+              fastcgi_param SCRIPT_FILENAME /app/state.php;
+              fastcgi_param REQUEST_METHOD $request_method;
+              fastcgi_connect_timeout 3s;
+              fastcgi_pass backend;
+            }
+          }
+        }
+        """;
+
+    public static string Sources { get; } = Path.Combine(Tool.Repository, "tests", "Hive.EndToEnd", "Composing", "Lives");
+
+    public string Folder => folder;
+
+    /// <summary>The tag of the backend's image.</summary>
+    public int Tag { get; set; } = 1;
+
+    /// <summary>The version in the backend's image.</summary>
+    public int Image { get; set; } = 1;
+
+    public int Variable { get; set; } = 1;
+
+    public int Page { get; set; } = 1;
+
+    public bool HasPhoto { get; set; }
+
+    /// <summary>The name of a service that writes a volume, which the service <c>reader</c> serves. Null if both are absent.</summary>
+    public string? Writer { get; set; }
+
+    /// <summary>Each addition of the writer and the reader has volumes of its own.</summary>
+    public int Additions { get; set; }
+
+    /// <summary>True if the database and the reader have a common volume.</summary>
+    public bool SharesDumps { get; set; }
+
+    /// <summary>True if the project has the service <c>seed</c>, which adds a row and ends.</summary>
+    public bool HasSeed { get; set; }
+
+    public int Orders { get; set; }
+
+    /// <summary>How often the service <c>seed</c> has run. Each start of the project runs it once.</summary>
+    public int Runs { get; set; }
+
+    /// <summary>The part of <see cref="State"/> that must be right as soon as a command has said "Ready.".</summary>
+    public string StateWithoutRuns => $"image {Image}, variable {Variable}, cache +PONG, orders {Orders}";
+
+    public string State => $"{StateWithoutRuns}, runs {Runs}";
+
+    /// <summary>The files that the visitor must get, by port and path.</summary>
+    public IEnumerable<(string Place, string Text)> Files()
+    {
+        yield return ($"{WebPort}/index.html", $"page {Page}");
+        if (Writer is null) yield break;
+        yield return ($"{ReaderPort}/shared/first", "writer");
+        yield return ($"{ReaderPort}/copied/note", "copied");
+    }
+
+    public void Save()
+    {
+        Write("compose.yaml", File.ReadAllText(Path.Combine(Sources, "compose.yaml")));
+        Write("compose.override.yaml", Writer is null ? "services: {}" : DescribeWriterAndReader());
+        Write(".env", $"COMPOSE_PROFILES={(HasSeed ? "seeded" : "")}\nREGISTRY={registry}\nTAG={Tag}\nVARIABLE={Variable}\n");
+        Write("settings/nginx.conf", NginxSettings);
+        Write("site/index.html", $"page {Page}");
+        if (HasPhoto) Write("site/photo", new string('x', PhotoBytes));
+        if (Writer is not null) Write($"files-{Additions}/note", "copied");
+    }
+
+    /// <summary>The writer keeps the first name that it had, so a renamed one shows whether the volume has stayed.</summary>
+    private string DescribeWriterAndReader()
+    {
+        string shared = $"shared-{Additions}", dumps = $"dumps-{Additions}";
+        string dumpsMount = SharesDumps ? $"{dumps}:/dumps" : "";
+        return $$"""
+            services:
+              {{Writer}}:
+                image: ${REGISTRY}/programs:1
+                command: [sh, -c, "[ -e /shared/first ] || echo {{Writer}} >/shared/first; sync; exec sleep 86400"]
+                stop_signal: SIGKILL
+                volumes: ["{{shared}}:/shared"]
+              reader:
+                image: ${REGISTRY}/programs:1
+                command: httpd -f -p 8000 -h /srv
+                stop_signal: SIGKILL
+                ports: ["{{ReaderPort}}:8000"]
+                depends_on: [{{Writer}}]
+                volumes: ["{{shared}}:/srv/shared", "./files-{{Additions}}:/srv/copied", {{dumpsMount}}]
+              db:
+                volumes: [{{dumpsMount}}]
+            volumes: { {{shared}}: , {{dumps}}: }
+            """;
+    }
+
+    private void Write(string name, string text)
+    {
+        string path = Path.Combine(folder, name);
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        File.WriteAllText(path, text);
+    }
+}

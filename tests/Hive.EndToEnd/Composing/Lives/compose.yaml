@@ -1,0 +1,48 @@
+# The project of the suite "lives". Most of its services have no key restart, as in many published files.
+name: site
+services:
+  web:
+    image: ${REGISTRY}/programs:1
+    command: [nginx, -c, /settings/nginx.conf]
+    restart: unless-stopped
+    ports: ["8081:80"]
+    volumes: ["./settings:/settings:ro", "./site:/www:ro"]
+    depends_on: [php]
+  php:
+    image: ${REGISTRY}/app:${TAG}
+    command: [php-fpm8.2, -F, -n, -y, /app/php-fpm.conf, -d, extension=pgsql]
+    environment: {VARIABLE: "${VARIABLE}"}
+    healthcheck: {test: "netstat -ltn | grep -q :9000", interval: 1s}
+    depends_on:
+      db: {condition: service_healthy}
+      cache: {condition: service_started}
+  db:
+    image: ${REGISTRY}/programs:1
+    user: "999"
+    stop_signal: SIGINT
+    command:
+      - sh
+      - -ec
+      - |
+        [ -e /data/db/ready ] || {
+          initdb -U postgres -D /data/db
+          echo 'host all all all trust' >>/data/db/pg_hba.conf
+          echo 'create table orders (); create table runs ()' | postgres --single -D /data/db postgres
+          : >/data/db/ready
+          sync
+        }
+        exec postgres -D /data/db -h '*' -k /tmp
+    healthcheck: {test: pg_isready -h 127.0.0.1, interval: 2s}
+    volumes: ["data:/data"]
+  cache:
+    image: ${REGISTRY}/programs:1
+    command: [redis-server, --protected-mode, "no", --save, ""]
+    restart: always
+  seed:
+    image: ${REGISTRY}/programs:1
+    command: [psql, -h, db, -U, postgres, -c, insert into runs default values]
+    depends_on:
+      db: {condition: service_healthy}
+    profiles: [seeded]
+volumes:
+  data:
