@@ -59,6 +59,38 @@ public sealed class ProxyTests
         Assert.Equal("second", await AskAsync(client));
     }
 
+    [Fact]
+    public async Task Lasting_address_passes_any_port_to_its_present_backend_and_rejects_without_one()
+    {
+        Needs.Root();
+        var address = IPAddress.Parse("10.43.255.79");
+        await using MockDatagramServer first = Answering("127.77.0.21", "first"), second = Answering("127.77.0.22", "second");
+        (NftServiceProxy? proxy, string? problem) =
+            await NftServiceProxy.TryCreateAsync(new NodeNames("whole", $"{Environment.ProcessId}"), CancellationToken.None);
+        Assert.True(proxy is not null, $"nftables is needed (root, package nftables): {problem}");
+        await using var _ = new Removal(proxy);
+        var rule = new ServicePortRule
+        {
+            Name = "default/web/all-ports",
+            Transport = Transport.Udp,
+            ClusterAddresses = [address],
+            Port = 9,
+            Backends = [],
+        };
+        ServiceTable To(params string[] pods) =>
+            new([rule with { BackendsOfOtherPorts = [.. pods.Select(pod => new Backend(IPAddress.Parse(pod), 9, true))] }]);
+        using var client = new UdpClient();
+        client.Connect(address, 5353);
+
+        Assert.Null(await proxy.ApplyAsync(To("127.77.0.21"), CancellationToken.None));
+        Assert.Equal("first", await AskAsync(client));
+        Assert.Null(await proxy.ApplyAsync(To("127.77.0.22"), CancellationToken.None));
+        Assert.Equal("second", await AskAsync(client));
+        Assert.Null(await proxy.ApplyAsync(To(), CancellationToken.None));
+        SocketException refused = await Assert.ThrowsAsync<SocketException>(() => AskAsync(new IPEndPoint(address, 80)));
+        Assert.Equal(SocketError.ConnectionRefused, refused.SocketErrorCode);
+    }
+
     private static async Task<string> AskAsync(UdpClient client)
     {
         using var limit = new CancellationTokenSource(Poll.Limit);

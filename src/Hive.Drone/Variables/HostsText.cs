@@ -30,7 +30,8 @@ public static class HostsText
             text.Append(Managed).Append(Standard);
             bool hasDomain = pod.Spec is { Subdomain.Length: > 0, HostnameOverride: null };
             string domain = hasDomain ? $"{hostname}.{pod.Spec.Subdomain}.{pod.Namespace}.svc.{zone}\t" : "";
-            foreach (string address in addresses.All) text.Append(address).Append('\t').Append(domain).Append(hostname).Append('\n');
+            string names = string.Join('\t', LastingAddress.OwnNamesOf(pod).Prepend(hostname).Distinct());
+            foreach (string address in addresses.All) text.Append(address).Append('\t').Append(domain).Append(names).Append('\n');
         }
         if (pod.Spec.HostAliases.Count == 0) return text.ToString();
         text.Append("\n# Entries added by HostAliases.\n");

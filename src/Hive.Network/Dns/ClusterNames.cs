@@ -15,6 +15,9 @@ public sealed class ClusterNames
     private const string Reverse = ".in-addr.arpa", ReverseIPv6 = ".ip6.arpa";
     private readonly ImmutableDictionary<string, Service> _services;
     private readonly ILookup<string, Service> _byAlias;
+
+    /// <summary>The Services with a lasting address, by the key of the headless Service that they answer for.</summary>
+    private readonly ILookup<string, Service> _lasting;
     private readonly ILookup<string, EndpointSlice> _slices;
     private readonly ImmutableDictionary<string, string> _byAddress;
     private readonly ImmutableDictionary<string, IPAddress[]> _nodes;
@@ -31,6 +34,8 @@ public sealed class ClusterNames
         _services = services.ToImmutableDictionary(Key, StringComparer.Ordinal);
         _byAlias = _services.Values.SelectMany(DnsAliases.Of, (service, alias) => (service, alias))
             .ToLookup(one => $"{one.alias}.{one.service.Namespace}.svc", one => one.service, StringComparer.Ordinal);
+        _lasting = _services.Values.Where(service => LastingAddress.AnswersFor(service) is not null)
+            .ToLookup(service => $"{service.Namespace}/{LastingAddress.AnswersFor(service)}", StringComparer.Ordinal);
         _slices = slices.ToLookup(s => $"{s.Metadata.Namespace}/{s.Metadata.Labels.Get("kubernetes.io/service-name")}",
             StringComparer.Ordinal);
         var names = ImmutableDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
@@ -103,8 +108,12 @@ public sealed class ClusterNames
         return found.Length == 0 ? DnsAnswer.NoSuchName : Addresses(question, found);
     }
 
-    private IEnumerable<IPAddress> TargetsOf(Service service) =>
-        IsHeadless(service) ? EndpointsOf(service).Select(e => e.Address) : AddressesOf(service);
+    private IEnumerable<IPAddress> TargetsOf(Service service)
+    {
+        if (!IsHeadless(service)) return AddressesOf(service);
+        Service? lasting = _lasting[Key(service)].MinBy(Key, StringComparer.Ordinal);
+        return lasting is null ? EndpointsOf(service).Select(e => e.Address) : AddressesOf(lasting);
+    }
 
     /// <summary>The addresses of the node with this name, for a name that the machine's servers do not know. Otherwise null.</summary>
     public DnsAnswer? FindNode(DnsQuestion question) =>
@@ -127,7 +136,7 @@ public sealed class ClusterNames
                 : DnsAnswer.Nothing;
         }
         // Kubernetes' DNS specification, 2.4.1.
-        if (IsHeadless(service) && !EndpointsOf(service).Any()) return DnsAnswer.NoSuchName;
+        if (IsHeadless(service) && !TargetsOf(service).Any()) return DnsAnswer.NoSuchName;
         return question.Type switch
         {
             DnsType.A or DnsType.Aaaa or DnsType.Any => Addresses(question, TargetsOf(service)),

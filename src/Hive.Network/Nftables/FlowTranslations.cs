@@ -7,7 +7,11 @@ namespace Hive.Network.Nftables;
 
 /// <summary>An address and a port that lead to backends.</summary>
 /// <param name="Address">Null: all addresses of this machine.</param>
-internal readonly record struct Front(IPAddress? Address, int Port, bool IsTcp = false);
+internal readonly record struct Front(IPAddress? Address, int Port, bool IsTcp = false)
+{
+    /// <summary>Stands for all ports of the address that have no front of their own. Its backends have this port too.</summary>
+    public const int AnyPort = 0;
+}
 
 /// <summary>
 /// Keeps the kernel's flows in line with the rules of one table. A flow keeps the translation of
@@ -80,12 +84,13 @@ internal sealed class FlowTranslations(AddressFamily family)
         FlowRequests.Forget(flows, family, flow =>
         {
             var front = new Front(flow.To.Address, flow.To.Port, flow.IsTcp);
-            // A rule for one address takes precedence over a rule for all addresses of the machine.
-            if (!wanted.ContainsKey(front) && !changed.ContainsKey(front) && local.Contains(flow.To.Address))
+            // A rule for one address and port takes precedence over a rule for all addresses of the machine, or for all ports.
+            if (!wanted.ContainsKey(front) && !changed.ContainsKey(front))
             {
-                front = front with { Address = null };
+                front = local.Contains(flow.To.Address) ? front with { Address = null } : front with { Port = Front.AnyPort };
             }
-            bool contradicts = changed.TryGetValue(front, out IPEndPoint[]? backends) && !backends.Contains(flow.Server);
+            IPEndPoint server = front.Port == Front.AnyPort ? new(flow.Server.Address, Front.AnyPort) : flow.Server;
+            bool contradicts = changed.TryGetValue(front, out IPEndPoint[]? backends) && !backends.Contains(server);
             if (!flow.IsHalfOpen) return contradicts || (!local.Contains(flow.Server.Address) && lacksSource?.Invoke(flow) == true);
             if (contradicts) _halfOpen.TryAdd(flow, Stopwatch.GetTimestamp());
             return false;

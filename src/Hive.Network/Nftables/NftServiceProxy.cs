@@ -79,7 +79,19 @@ public sealed class NftServiceProxy : IServiceProxy
             }
             if (rule.NodePort != 0) fronts.TryAdd(new Front(null, rule.NodePort, isTcp), backends);
         }
+        foreach (ServicePortRule rule in table.Rules) AddFrontsOfOtherPorts(fronts, rule);
         return fronts;
+    }
+
+    private static void AddFrontsOfOtherPorts(Dictionary<Front, IPEndPoint[]> fronts, ServicePortRule rule)
+    {
+        if (rule.BackendsOfOtherPorts is not { } others) return;
+        IPEndPoint[] backends = [.. others.Select(backend => new IPEndPoint(backend.Address, Front.AnyPort))];
+        foreach (IPAddress address in rule.ClusterAddresses)
+        {
+            fronts.TryAdd(new Front(address, Front.AnyPort, IsTcp: true), backends);
+            fronts.TryAdd(new Front(address, Front.AnyPort, IsTcp: false), backends);
+        }
     }
 
     /// <summary>

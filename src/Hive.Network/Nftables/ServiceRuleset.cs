@@ -13,7 +13,7 @@ namespace Hive.Network.Nftables;
 public static class ServiceRuleset
 {
     private const string ByAddress = "addresses", ByNodePort = "node-ports", Refused = "refused", RefusedNodePorts = "refused-node-ports",
-        ToItself = "to-itself", Balancers = "balancers";
+        ToItself = "to-itself", Balancers = "balancers", ByWholeAddress = "whole-addresses", RefusedWhole = "refused-whole-addresses";
 
     /// <summary>Up to this many backends are chosen by rules. More get a map, whose creation costs more with each other one.</summary>
     public const int LongestCascade = 8;
@@ -26,12 +26,15 @@ public static class ServiceRuleset
             table {{ip}} {{table}} {
               map {{ByAddress}} { type {{family.Type}} . inet_proto . inet_service : verdict; }
               map {{ByNodePort}} { type inet_proto . inet_service : verdict; }
+              map {{ByWholeAddress}} { type {{family.Type}} : verdict; }
+              set {{RefusedWhole}} { type {{family.Type}}; }
               set {{Refused}} { type {{family.Type}} . inet_proto . inet_service; }
               set {{RefusedNodePorts}} { type inet_proto . inet_service; }
               set {{ToItself}} { type {{family.Type}} . {{family.Type}}; }
               set {{Balancers}} { type {{family.Type}}; }
               chain route {
                 {{ip}} daddr . meta l4proto . th dport vmap @{{ByAddress}}
+                {{ip}} daddr vmap @{{ByWholeAddress}}
                 fib daddr type local {{ip}} daddr != {{family.Loopback}} meta l4proto . th dport vmap @{{ByNodePort}}
               }
               chain refuse {
@@ -40,7 +43,9 @@ public static class ServiceRuleset
                 # This machine's own packets to Services are routed to loopback, where the kernel sends no ICMP errors: a reset arrives everywhere.
                 meta l4proto tcp {{ip}} daddr . meta l4proto . th dport @{{Refused}} reject with tcp reset
                 meta l4proto tcp meta l4proto . th dport @{{RefusedNodePorts}} fib daddr type local reject with tcp reset
+                meta l4proto tcp {{ip}} daddr @{{RefusedWhole}} reject with tcp reset
                 meta l4proto tcp return
+                {{ip}} daddr @{{RefusedWhole}} reject with {{family.Icmp}} port-unreachable
                 {{ip}} daddr . meta l4proto . th dport @{{Refused}} reject with {{family.Icmp}} port-unreachable
                 meta l4proto . th dport @{{RefusedNodePorts}} fib daddr type local reject with {{family.Icmp}} port-unreachable
               }
@@ -98,6 +103,7 @@ public static class ServiceRuleset
     {
         string transport = rule.Transport.ToString().ToLowerInvariant();
         string nodePort = $"{transport} . {rule.NodePort}";
+        if (rule.BackendsOfOtherPorts is { } others) WriteOtherPorts(contents, rule, others);
         if (rule.Backends.IsEmpty)
         {
             foreach (IPAddress address in rule.ClusterAddresses.Concat(rule.ExternalAddresses).Concat(rule.BalancerAddresses))
@@ -134,6 +140,23 @@ public static class ServiceRuleset
         }
         if (rule.NodePort != 0) contents.Claim(ByNodePort, nodePort, "goto " + outside);
         foreach (Backend backend in rule.LocalBackends) contents.Claim(ToItself, $"{backend.Address} . {backend.Address}");
+    }
+
+    /// <summary>Translates only the address, so each protocol and port arrives as it was sent.</summary>
+    private static void WriteOtherPorts(NftContents contents, ServicePortRule rule, ImmutableArray<Backend> backends)
+    {
+        if (backends.IsEmpty)
+        {
+            foreach (IPAddress address in rule.ClusterAddresses) contents.Claim(RefusedWhole, $"{address}");
+            return;
+        }
+        string Choose(Backend backend, int index) =>
+            $"numgen random mod {backends.Length - index} 0 dnat {contents.Family.Table} to {backend.Address}";
+
+        string chain = $"whole/{rule.Name}";
+        contents.Chains[chain] = [.. backends.Select(Choose)];
+        foreach (IPAddress address in rule.ClusterAddresses) contents.Claim(ByWholeAddress, $"{address}", "goto " + chain);
+        foreach (Backend backend in backends.Where(one => one.IsLocal)) contents.Claim(ToItself, $"{backend.Address} . {backend.Address}");
     }
 
     /// <summary>

@@ -66,6 +66,12 @@ public sealed record ServicePortRule
     /// </summary>
     public required ImmutableArray<Backend> Backends { get; init; }
 
+    /// <summary>
+    /// The pods that get the calls to all other ports of <see cref="ClusterAddresses"/>, at the called port.
+    /// Null if the Service has no such calls. Only its first rule has them.
+    /// </summary>
+    public ImmutableArray<Backend>? BackendsOfOtherPorts { get; init; }
+
     /// <summary>The backends for calls that no traffic policy keeps on this node. Empty only if there are none at all.</summary>
     public ImmutableArray<Backend> PreferredBackends => Backends.RemoveAll(b => b.IsForOthers);
 

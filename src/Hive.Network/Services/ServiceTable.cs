@@ -57,6 +57,12 @@ public sealed record ServiceTable(ImmutableArray<ServicePortRule> Rules)
                 string name = $"{key}/{(port.Name.Length > 0 ? port.Name : port.Port)}";
                 ServicePortRule rule = RuleOf(service, port, transport, name, backends, family);
                 rule = rule with { Owner = owner, Seniority = 1 + rules.Count };
+                if (LastingAddress.HasAllPorts(service) && port == service.Spec.Ports[0])
+                {
+                    // Programs call each other before they are healthy, for example to form a cluster.
+                    ImmutableArray<Backend> unready = Backends(byPort[port.Name], port, alsoUnready: true, reach, family);
+                    rule = rule with { BackendsOfOtherPorts = backends.IsEmpty ? unready : rule.PreferredBackends };
+                }
                 if (onNodes.Contains(port))
                 {
                     // The kernel cannot forward from loopback. The proxy in this process serves that address.

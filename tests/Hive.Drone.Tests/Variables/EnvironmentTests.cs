@@ -63,6 +63,17 @@ public sealed class EnvironmentTests
     }
 
     [Fact]
+    public void Own_names_of_a_pod_lead_to_its_address()
+    {
+        Pod pod = TestPods.Web("p");
+        StringMap names = StringMap.Of((LastingAddress.OwnNamesAnnotation, "web,my_web.inner,broken\n1.2.3.4 name"));
+
+        string text = HostsText.Of(pod with { Metadata = pod.Metadata with { Annotations = names } }, "10.1.1.1", "p", "");
+
+        Assert.EndsWith("10.1.1.1\tp\tweb\tmy_web.inner\n", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Hosts_file_contains_the_aliases_of_the_pod()
     {
         Pod pod = TestPods.Web("p");
