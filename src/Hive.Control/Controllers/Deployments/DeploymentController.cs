@@ -47,6 +47,7 @@ public sealed class DeploymentController : IController
             WriteStatus(plan, stored, rollout, DeploymentStatusRules.Counted(rollout, plan.Time));
             return plan.Build();
         }
+        if (CompletedReplicas.AreAll(view, rollout) && plan.Try(() => ScaleToZero(plan, stored)) is null) return plan.Build();
         var before = rollout.Sets.Select(set => set.Replicas).ToList();
         bool created = false;
         int? collisions = null;
@@ -58,6 +59,12 @@ public sealed class DeploymentController : IController
         if (plan.Try(() => WriteSets(plan, stored, rollout, before, status)) is { } refusal) Stay(plan, stored, rollout, before, refusal);
         else WriteStatus(plan, stored, rollout, status with { CollisionCount = collisions ?? status.CollisionCount });
         return plan.Build();
+    }
+
+    private static void ScaleToZero(PlanBuilder plan, Stored<Deployment> stored)
+    {
+        plan.Scale(stored, KindOf<Deployment>.Definition, 0);
+        plan.Tell(stored, EventWriting.Normal, "Completed", "Scaled to 0, because all pods have ended with exit code 0");
     }
 
     private static void Advance(IView view, Rollout rollout)
@@ -229,7 +236,7 @@ public sealed class DeploymentController : IController
         }
     }
 
-    /// <summary>Wakes a Deployment with strategy Recreate when an old pod has ended.</summary>
+    /// <summary>Wakes a Deployment with strategy Recreate when an old pod has ended, and any one whose pod may have completed.</summary>
     private static void WakeRecreated(Pod? pod, IView view, IWakeList wake)
     {
         if (pod is null || Ownership.ControllerOf(pod) is not { Kind: "ReplicaSet" } owner) return;
@@ -239,7 +246,8 @@ public sealed class DeploymentController : IController
             return;
         }
         var key = new ObjectKey(Resources.Deployments, pod.Namespace, above.Name);
-        if (view.Find<Deployment>(key) is { } deployment && EndsOldPodsFirst(view, deployment.Value)) wake.Add(key);
+        if (view.Find<Deployment>(key) is not { } deployment) return;
+        if (RestartOnFailure.AppliesTo(pod.Metadata) || EndsOldPodsFirst(view, deployment.Value)) wake.Add(key);
     }
 }
 

@@ -46,16 +46,19 @@ public abstract class ReplicaController<T> : IController where T : HiveObject
         var pods = OwnedPods.Claim(view, plan, stored, wanted.Selector);
         var standIns = StandIns.Settle(view, plan, pods, wanted.MinReadySeconds);
         int missing = wanted.Replicas - pods.Living.Count;
+        if (missing > 0) missing = Math.Max(0, missing - pods.Finished.Count(pod => CompletedReplicas.HoldsReplica(pod.Value)));
+        if (wanted.Replicas == 0) CompletedReplicas.EndRun(plan, pods);
+        PodTemplateSpec template = CompletedReplicas.WithPolicy(wanted.Template);
         if (missing > 0 && AwaitsPredecessor(view, stored.Value, wanted, pods))
         {
             plan.LookAgain(SingleWriter.AskAgainAfter);
             missing = 0;
         }
-        for (int i = 0; i < missing && pods.Create(wanted.Template); i++)
+        for (int i = 0; i < missing && pods.Create(template); i++)
         {
         }
         if (missing < 0) DeleteSurplus(pods, standIns, -missing);
-        if (plan.Refusal?.Reason != Refusal.FailedCreate) standIns.Create(wanted.Template);
+        if (plan.Refusal?.Reason != Refusal.FailedCreate) standIns.Create(template);
         pods.AdoptOrphans();
         return pods;
     }

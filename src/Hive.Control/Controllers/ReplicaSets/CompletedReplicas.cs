@@ -1,0 +1,42 @@
+using Hive.Objects;
+
+namespace Hive.Control.Controllers;
+
+/// <summary>
+/// Carries out <see cref="RestartOnFailure"/>. A completed pod keeps the place of its replica until its
+/// owner has been scaled to 0. Then it gets a mark, so that a later scaling starts a new pod.
+/// </summary>
+internal static class CompletedReplicas
+{
+    private const string EarlierRunAnnotation = "hive.io/earlier-run";
+
+    public static bool HoldsReplica(Pod pod) => RestartOnFailure.HasCompleted(pod) && !IsOfEarlierRun(pod);
+
+    public static PodTemplateSpec WithPolicy(PodTemplateSpec template) => RestartOnFailure.AppliesTo(template.Metadata)
+        ? template with { Spec = template.Spec with { RestartPolicy = RestartPolicy.OnFailure } }
+        : template;
+
+    /// <summary>True if the Deployment's present version has done its work.</summary>
+    public static bool AreAll(IView view, Rollout rollout)
+    {
+        if (rollout.Wanted == 0 || rollout.New?.Stored is not { } set) return false;
+        if (!RestartOnFailure.AppliesTo(set.Value.Spec.Template.Metadata)) return false;
+        return view.OwnedBy<Pod>(set.Uid).Count(pod => HoldsReplica(pod.Value)) >= rollout.Wanted;
+    }
+
+    /// <summary>Ends the run of an owner without replicas. The pods of that run stay for their logs, and those of earlier runs go.</summary>
+    public static void EndRun(PlanBuilder plan, OwnedPods pods)
+    {
+        Stored<Pod>[] completed = [.. pods.Finished.Where(pod => HoldsReplica(pod.Value))];
+        if (completed.Length == 0) return;
+        foreach (Stored<Pod> earlier in pods.Finished.Where(pod => IsOfEarlierRun(pod.Value)).ToArray()) pods.Delete(earlier);
+        foreach (Stored<Pod> pod in completed)
+        {
+            if (!plan.HasRoomOrLooksAgain()) return;
+            ObjectMeta marked = pod.Metadata with { Annotations = pod.Metadata.Annotations.With(EarlierRunAnnotation, "true") };
+            plan.Try(() => plan.Replace(pod, pod.Value with { Metadata = marked }));
+        }
+    }
+
+    private static bool IsOfEarlierRun(Pod pod) => pod.Metadata.Annotations.ContainsKey(EarlierRunAnnotation);
+}
