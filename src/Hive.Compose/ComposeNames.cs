@@ -14,6 +14,9 @@ public static class ComposeNames
     /// <summary>On a pod: the pushed digests of its image. With them, a push under the same tag changes the service.</summary>
     public const string PushedVersionAnnotation = "hive.io/pushed-version";
 
+    /// <summary>Ends the name of the Service with a service's <see cref="LastingAddress"/>.</summary>
+    public const string AddressSuffix = "-lasting-address";
+
     internal const string GroupLabel = "compose.hive.io/volumes", HostnameLabel = "kubernetes.io/hostname";
 
     /// <summary>A name of at most 63 characters has room for a word and a hash after this.</summary>

@@ -15,6 +15,9 @@ public sealed record ServicePlan(string Name, IReadOnlyList<Manifest> Objects, I
 {
     public Manifest Workload => Objects[^1];
 
+    /// <summary>The Service with its lasting address, which is among <see cref="Objects"/>. Null if it has none.</summary>
+    public Manifest? Address => Objects.FirstOrDefault(one => one.Name == ComposeNames.Of(Name) + ComposeNames.AddressSuffix);
+
     /// <summary>True if its pod waits until each <c>VOLUME</c> of its image has a mount.</summary>
     public bool KeepsImageVolumes { get; init; }
 }

@@ -12,12 +12,33 @@ internal static class NameResolution
         StringMap annotations = aliases.Length == 0 ? StringMap.Empty : StringMap.Of((DnsAliases.Annotation, string.Join(',', aliases)));
         if (aliases.Length > DnsAliases.Most) throw service.Source.Mistake($"has more than {DnsAliases.Most} aliases");
         service.Add(service.Name, new Service { Metadata = new() { Annotations = annotations }, Spec = SpecOf(service, ports) });
+        AddLastingAddress(service, [service.Name, .. aliases]);
         service.Pod = service.Pod with
         {
             Hostname = HostnameOf(service),
             HostAliases = [.. HostsOf(service)],
             DnsConfig = ResolverOf(service),
         };
+    }
+
+    /// <summary>
+    /// Programs such as nginx resolve a name only once. The address exists even if no name leads to it,
+    /// because such a program may still have it from an earlier version.
+    /// </summary>
+    private static void AddLastingAddress(ServiceScope service, string[] names)
+    {
+        if (Workloads.IsJob(service) || service["network_mode"]?.Text is "host" or "none") return;
+        StringMap annotations = StringMap.Of((LastingAddress.AllPortsAnnotation, "true"));
+
+        // Several replicas find each other by their name, which has all their addresses under Compose.
+        bool isSingle = service.Replicas <= 1 && !service.IsGlobal;
+        if (isSingle && service["deploy"]?["endpoint_mode"] is null)
+        {
+            annotations = annotations.With(LastingAddress.AnswersForAnnotation, service.Name);
+            service.PodAnnotations = service.PodAnnotations.With(LastingAddress.OwnNamesAnnotation, string.Join(',', names));
+        }
+        var spec = new ServiceSpec { Selector = service.Selector, Ports = [LastingAddress.Placeholder] };
+        service.Add(service.Name + ComposeNames.AddressSuffix, new Service { Metadata = new() { Annotations = annotations }, Spec = spec });
     }
 
     /// <summary>As under Compose, the name leads to the pods themselves: to every port, and also while they are unhealthy.</summary>

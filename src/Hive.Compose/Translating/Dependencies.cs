@@ -8,6 +8,9 @@ internal static class Dependencies
     public static bool IsAwaitedToComplete(ServiceScope service) => service.Project.Services
         .Any(other => other["depends_on"]?[service.Source.Key]?["condition"]?.Text == "service_completed_successfully");
 
+    public static bool HasDependent(ServiceScope service) =>
+        service.Project.Services.Any(other => other["depends_on"]?.Has(service.Source.Key) == true);
+
     public static List<Prerequisite> Translate(ServiceScope service, List<ServicePlan> earlier)
     {
         var needs = new List<Prerequisite>();

@@ -10,7 +10,7 @@ internal static class UnreadKeys
         ("ulimits pids_limit pids", "the limits of the node count"),
         ("cpu_shares cpu_count cpu_percent cpuset blkio_config", "Hive has only limits and reservations of CPU and memory"),
         ("memswap_limit mem_swappiness oom_kill_disable oom_score_adj", "the node decides what happens when memory runs out"),
-        ("restart_policy", "Hive restarts a service whenever it ends"),
+        ("restart_policy", "the key restart decides"),
         ("rollback_config parallelism delay failure_action monitor max_failure_ratio", "use --wait, and then `hive rollback`"),
         ("preferences max_replicas_per_node", "the scheduler spreads the replicas"),
         ("ipam enable_ipv4 enable_ipv6 attachable driver_opts priority gw_priority", "all pods have one interface in the pod network"),

@@ -19,15 +19,29 @@ internal static class Workloads
             service.AddVersioned(service.Name, new Job { Metadata = metadata, Spec = JobOf(service) });
             return;
         }
-        if (RetriesOf(service) is not null)
-        {
-            service.Remarks.Warn(service.Source.Require("restart"),
-                "Hive restarts the service whenever it ends. To run it once, add x-hive: {job: true}");
-        }
+        ChooseRestarts(service);
         var selector = new LabelSelector { MatchLabels = service.Selector };
         service.Add(service.Name, service.IsGlobal
             ? new DaemonSet { Metadata = metadata, Spec = new() { Selector = selector, Template = TemplateOf(service) } }
             : new Deployment { Metadata = metadata, Spec = DeploymentOf(service, ports) with { Selector = selector } });
+    }
+
+    /// <summary>
+    /// As under Compose, a program that ends with 0 stays ended. Unlike there, one that fails always starts
+    /// again, because many servers have no key <c>restart</c>.
+    /// </summary>
+    private static void ChooseRestarts(ServiceScope service)
+    {
+        Element? restart = service["restart"];
+        if (restart is not null && RetriesOf(service) is null) return;
+        if (service.IsGlobal)
+        {
+            if (restart is not null) service.Remarks.Warn(restart, "Hive restarts a global service whenever it ends");
+            return;
+        }
+        service.PodAnnotations = service.PodAnnotations.With(RestartOnFailure.Annotation, RestartPolicy.OnFailure);
+        if (restart is null or { Text: "on-failure" }) return;
+        service.Remarks.Warn(restart, "Hive restarts the service after each failure. To limit that, add x-hive: {job: true}");
     }
 
     private static JobSpec JobOf(ServiceScope service)
@@ -69,10 +83,18 @@ internal static class Workloads
     {
         Element? order = service["deploy"]?["update_config"]?["order"];
         bool mustBeAlone = service.Pod.HostNetwork || WritesLastingFiles(service);
-        if (order is null) return mustBeAlone || (ports.Open.Count == 0 && service.Replicas <= 1);
+        bool hasVisitors = ports.Open.Count > 0 || service.Replicas > 1 || IsCheckedBackend(service);
+        if (order is null) return mustBeAlone || !hasVisitors;
         if (order.OneOf("start-first", "stop-first") == "stop-first") return true;
         if (mustBeAlone) service.Remarks.Warn(order, "the old pod stops first, because both would use one volume or one node's ports");
         return mustBeAlone;
+    }
+
+    /// <summary>True if a health check tells when the service can take the calls of others. A worker must not run twice.</summary>
+    private static bool IsCheckedBackend(ServiceScope service)
+    {
+        bool isCalled = service["expose"] is not null || Dependencies.HasDependent(service);
+        return isCalled && service.Container.ReadinessProbe?.Exec is not null;
     }
 
     private static bool WritesLastingFiles(ServiceScope service)

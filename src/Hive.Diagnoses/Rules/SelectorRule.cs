@@ -5,7 +5,9 @@ internal static class SelectorRule
 {
     private const string SelectorPath = ".spec.selector", LabelsPath = ".spec.template.metadata.labels";
 
-    public static bool HasSelector(Service service) => !service.Spec.Selector.IsEmpty && service.Spec.Type != "ExternalName";
+    /// <summary>False for a lasting address. Its port is only a placeholder, and a headless Service has the same pods.</summary>
+    public static bool HasSelector(Service service) =>
+        !service.Spec.Selector.IsEmpty && service.Spec.Type != "ExternalName" && !LastingAddress.HasAllPorts(service);
 
     public static bool IsEstablished(NamespaceView space, Service service) =>
         space.Cluster.Age(service.Metadata.CreationTimestamp) >= DiagnosisLimits.Habit;
@@ -36,6 +38,9 @@ internal static class SelectorRule
         if (isAwaited) return null;
         if (idle is not null)
         {
+            // A step that has completed needs no callers.
+            bool mayHaveCompleted = RestartOnFailure.AppliesTo(idle.Template.Metadata) && service.Spec.ClusterIP == "None";
+            if (mayHaveCompleted) return null;
             return ScaledToZero(space.Cluster.NameOf(idle.Object), idle.Object is DaemonSet) with { Fades = IsEstablished(space, service) };
         }
         bool isPublished = service.Spec.Type is "NodePort" or "LoadBalancer" || Backends(space).Contains(service.Name);

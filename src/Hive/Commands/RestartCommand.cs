@@ -28,7 +28,7 @@ internal static class RestartCommand
             int code = 0;
             foreach ((string label, string path) in await ObjectCommands.TargetsAsync(context, parsed, [], cancellation))
             {
-                code = Math.Max(code, await RestartAsync(context.Client, label, path, restarted, cancellation));
+                code = Math.Max(code, await RestartAsync(context.Client, label, path, restarted, startsCompleted: true, cancellation));
             }
             return await RolloutWait.FinishAsync(context, code, restarted, wait, cancellation);
         }));
@@ -50,6 +50,13 @@ internal static class RestartCommand
         return (int?)strategy?["rollingUpdate"]?["partition"] > 0 ? $"its partition keeps some pods out of a rollout. {ByHand}" : null;
     }
 
+    /// <summary>A Deployment whose program has completed has no pod that a rollout could replace.</summary>
+    private static bool MayHaveCompleted(JsonObject value)
+    {
+        JsonNode? policy = value["spec"]?["template"]?["metadata"]?["annotations"]?[Objects.RestartOnFailure.Annotation];
+        return (int?)value["spec"]?["replicas"] == 0 && policy is not null;
+    }
+
     private static bool WaitsForUnreadyPod(JsonObject value)
     {
         JsonNode? status = value["status"];
@@ -59,8 +66,14 @@ internal static class RestartCommand
     }
 
     /// <param name="restarted">Gets the workload if its rollout has begun.</param>
-    public static async Task<int> RestartAsync(
-        KubernetesClient client, string label, string path, List<WaitTarget> restarted, CancellationToken cancellation)
+    public static Task<int> RestartAsync(
+        KubernetesClient client, string label, string path, List<WaitTarget> restarted, CancellationToken cancellation) =>
+        RestartAsync(client, label, path, restarted, startsCompleted: false, cancellation);
+
+    /// <param name="startsCompleted">True if the user has named the workload. Only then may a completed step run again.</param>
+    private static async Task<int> RestartAsync(
+        KubernetesClient client, string label, string path, List<WaitTarget> restarted, bool startsCompleted,
+        CancellationToken cancellation)
     {
         ApiAnswer present = await client.GetAsync(path, cancellation);
         if (!present.Ok || present.Body is null) return CommandContext.Complain(present, label);
@@ -73,6 +86,7 @@ internal static class RestartCommand
         string now = TimeProvider.System.GetUtcNow().UtcDateTime.ToString("O", CultureInfo.InvariantCulture);
         var metadata = new JsonObject { ["annotations"] = new JsonObject { [Annotation] = now } };
         var patch = new JsonObject { ["spec"] = new JsonObject { ["template"] = new JsonObject { ["metadata"] = metadata } } };
+        if (startsCompleted && MayHaveCompleted(present.Body)) patch["spec"]!["replicas"] = 1;
         bool isConfirmed = Console.IsInputRedirected || await ConfirmOverlapAsync(client, path, patch, cancellation);
         if (!isConfirmed) return CommandContext.Failed;
         ApiAnswer answer = await client.PatchAsync(path, patch, KubernetesClient.MergePatch, cancellation);

@@ -74,17 +74,18 @@ public sealed class WorkloadTests
         }
     }
 
-    /// <summary>The same files start no rollout. A change does, and the volume stays.</summary>
+    /// <summary>The first apply starts one rollout for the lasting addresses. Later, only a change does. The volume stays.</summary>
     private static async Task MustContinueProjectAsync(TestCluster cluster, QueenClient queen)
     {
         await UntilProjectPrintsAsync(queen, $"{FirstWord}\n{FirstWord}\n");
 
         await ApplyProjectAsync(cluster, FirstWord);
+        await ApplyProjectAsync(cluster, FirstWord);
         JsonNode sets = await queen.AskAsync($"/apis/apps/v1/namespaces/{Project}/replicasets");
-        Assert.Equal(2, sets.Items().Count());
+        Assert.Equal(4, sets.Items().Count());
 
         await ApplyProjectAsync(cluster, "second");
-        await UntilProjectPrintsAsync(queen, $"{FirstWord}\n{FirstWord}\nsecond\n");
+        await UntilProjectPrintsAsync(queen, $"{FirstWord}\n{FirstWord}\n{FirstWord}\nsecond\n");
     }
 
     /// <summary>The move sends the new line on top of the stored snapshots.</summary>

@@ -9,9 +9,9 @@ public sealed class TranslationTests
 {
     private const string Data = "volumes: {data: , more: }";
 
-    private static SampleProject Web(string keys, string rest = "") => new($"services:\n  web:\n    {{image: web, {keys}}}\n{rest}\n");
+    internal static SampleProject Web(string keys, string rest = "") => new($"services:\n  web:\n    {{image: web, {keys}}}\n{rest}\n");
 
-    private static T[] All<T>(SampleProject sample) where T : HiveObject, new()
+    internal static T[] All<T>(SampleProject sample) where T : HiveObject, new()
     {
         Translation? translation = sample.Translate();
         Assert.True(translation is not null, string.Join('\n', sample.Remarks.InOrder));
@@ -19,7 +19,7 @@ public sealed class TranslationTests
             .Select(one => HiveJson.Read<T>(HiveJson.WriteNode(one.Document)).Value!)];
     }
 
-    private static PodSpec PodOf(SampleProject sample) => All<Deployment>(sample).Single(one => one.Name == "web").Spec.Template.Spec;
+    internal static PodSpec PodOf(SampleProject sample) => All<Deployment>(sample).Single(one => one.Name == "web").Spec.Template.Spec;
 
     [Theory]
     [InlineData("enviroment: {}", true, "did you mean environment?")]
@@ -67,7 +67,8 @@ public sealed class TranslationTests
     [InlineData("ports: [80:80], network_mode: none", "")]
     public void A_port_that_Compose_keeps_inside_stays_inside(string keys, string rest)
     {
-        Assert.Equal("None", Assert.Single(All<Service>(Web(keys, rest))).Spec.ClusterIP);
+        Assert.Equal("None", Assert.Single(All<Service>(Web(keys, rest)), one => !LastingAddress.HasAllPorts(one)).Spec.ClusterIP);
+        Assert.All(All<Service>(Web(keys, rest)), one => Assert.Equal(("", 0), (one.Spec.Type, one.Spec.ExternalIPs.Count)));
         Assert.DoesNotContain(Assert.Single(All<NetworkPolicy>(Web(keys, rest))).Spec.Ingress, rule => rule.From.Count == 0);
     }
 
@@ -76,7 +77,7 @@ public sealed class TranslationTests
     {
         SampleProject sample = Web("ports: [8080:80, 10.0.0.1:53:53/udp], expose: [9000]");
 
-        Service[] services = All<Service>(sample);
+        Service[] services = [.. All<Service>(sample).Where(one => !LastingAddress.HasAllPorts(one))];
 
         Assert.False(services[1].Spec.AllocateLoadBalancerNodePorts);
         Assert.Equal(8080, Assert.Single(services[1].Spec.Ports).Port);

@@ -11,6 +11,7 @@ internal sealed class ComposeApply
 {
     private readonly CommandContext _context;
     private readonly ComposeInput _input;
+    private readonly HashSet<string> _applied = [];
     private LiveProject _live;
     private HiveObject[] _orphans;
     private Translation _translation;
@@ -119,6 +120,10 @@ internal sealed class ComposeApply
         await new ClaimFiller(_context.Client, _input.Namespace, cancellation).FillAsync(_translation.Claims);
         await ComposeRemoval.DeleteAsync(_context, _orphans, cancellation);
 
+        // A service that starts early must already get the lasting addresses of the later ones.
+        Manifest[] addresses = [.. _translation.Services.Select(service => service.Address).OfType<Manifest>()];
+        if (await applier.ApplyAsync(Unapplied(addresses), cancellation) != 0) return PassResult.Refused;
+
         foreach (ServicePlan service in _translation.Services)
         {
             bool hasLearned = await LearnImageVolumesAsync(search, service.Needs.Select(ServiceOf));
@@ -126,12 +131,15 @@ internal sealed class ComposeApply
             await AwaitNeedsAsync(service, wait, cancellation);
             await ComposeRemoval.DeleteAsync(_context, [.. _live.Replaced(service)], cancellation);
             // The workload must not start without its network policy.
-            if (await applier.ApplyAsync([.. service.Objects.SkipLast(1)], cancellation) != 0) return PassResult.Refused;
-            if (await applier.ApplyAsync([service.Workload], cancellation) != 0) return PassResult.Refused;
+            if (await applier.ApplyAsync(Unapplied(service.Objects.SkipLast(1)), cancellation) != 0) return PassResult.Refused;
+            if (await applier.ApplyAsync(Unapplied([service.Workload]), cancellation) != 0) return PassResult.Refused;
             await ComposeRemoval.DeleteAsync(_context, [.. _live.UnusedFiles(service)], cancellation);
         }
         return await LearnImageVolumesAsync(search, _translation.Services) ? PassResult.FoundImageVolumes : PassResult.Written;
     }
+
+    /// <summary>Leaves out what this command has applied already. A second write would run a completed service again.</summary>
+    private Manifest[] Unapplied(IEnumerable<Manifest> manifests) => [.. manifests.Where(one => _applied.Add(one.Document.ToJsonString()))];
 
     /// <summary>Returns true if one of the applied services needs a further claim.</summary>
     private async Task<bool> LearnImageVolumesAsync(ImageVolumeSearch search, IEnumerable<ServicePlan> applied)

@@ -48,6 +48,7 @@ internal sealed class RolloutRules(IReadOnlyList<HiveObject> objects, bool needs
         bool IsWanted(ReplicaSet set) => status.UpdatedReplicas > 0 && set.Metadata.Annotations.Get(RevisionAnnotation) == revision;
         Pod[] current = [.. sets.Where(IsWanted).SelectMany(PodsOf)];
         int wanted = deployment.Spec.Replicas ?? 1;
+        if (HasCompleted(deployment) && sets.Sum(CountRunning) == 0) return State(deployment, RolloutStage.Done, "has completed");
         bool isFirstStart = wanted > 0 && status.Replicas == 0;
         RolloutState state = OfPods(deployment, wanted, current, old: isFirstStart ? 0 : sets.Sum(CountRunning) - current.Length);
         if (state.Stage != RolloutStage.Underway) return state;
@@ -56,6 +57,9 @@ internal sealed class RolloutRules(IReadOnlyList<HiveObject> objects, bool needs
         DeploymentCondition? stuck = status.Conditions.FirstOrDefault(one => one is { Type: "ReplicaFailure", Status: "True" });
         return stuck is null ? state : state with { Stage = RolloutStage.Hindered, Text = stuck.Message };
     }
+
+    private bool HasCompleted(Deployment deployment) =>
+        deployment.Spec.Replicas == 0 && Owned<ReplicaSet>(deployment).SelectMany(Owned<Pod>).Any(RestartOnFailure.HasCompleted);
 
     private RolloutState OfStatefulSet(StatefulSet set)
     {
@@ -95,8 +99,12 @@ internal sealed class RolloutRules(IReadOnlyList<HiveObject> objects, bool needs
         bool HasPods(HiveObject one) => Context.ObjectReader.TemplateOf(one) is { } made && selector.Matches(made.Metadata.Labels);
         if (!service.Spec.Selector.IsEmpty && !objects.Any(HasPods)) return State(service, RolloutStage.Hindered, "selects no pod");
         Pod[] pods = [.. objects.OfType<Pod>().Where(pod => !service.Spec.Selector.IsEmpty && HasPods(pod) && !HasEnded(pod))];
-        bool needsPod = service.Spec.ClusterIP != "None" && pods.Length > 0;
-        if (needsPod && !pods.Any(IsReady)) return State(service, RolloutStage.Underway, "has no ready pod");
+        bool needsPod = service.Spec.ClusterIP != "None" && !LastingAddress.HasAllPorts(service);
+        if (needsPod && pods.Length > 0 && !pods.Any(IsReady)) return State(service, RolloutStage.Underway, "has no ready pod");
+        if (needsPod && objects.OfType<Deployment>().Where(HasPods).ToArray() is [var only] && HasCompleted(only))
+        {
+            return State(service, RolloutStage.Failed, $"the program of deployment/{only.Name} has ended, so nothing serves its ports");
+        }
         if (service.Status.LoadBalancer.Ingress is not [var first, ..]) return State(service, RolloutStage.Done, "");
         string ports = string.Join(", ", service.Spec.Ports.Select(port => port.Port).Distinct());
         return State(service, RolloutStage.Done, $"has the address {first.Ip}{first.Hostname}, port {ports}");
