@@ -48,7 +48,8 @@ public sealed class VolumeHistory
     }
 
     /// <summary>True if a snapshot may have writes that the present data lacks.</summary>
-    public bool IsForked(SnapshotPlace place) => CompareWithPresent(place).Relation == HistoryRelation.Forked;
+    public bool IsForked(SnapshotPlace place) =>
+        CompareWithPresent(place).Relation == HistoryRelation.Forked || IsDisplaced(place.Snapshot);
 
     /// <summary>True if one snapshot lacks writes of another.</summary>
     public bool Lacks(SnapshotPlace holder, SnapshotPlace wanted)

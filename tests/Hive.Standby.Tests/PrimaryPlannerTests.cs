@@ -362,6 +362,21 @@ public sealed class PrimaryPlannerTests
         Assert.False(next.Setback.BackTo?.UnixSeconds >= At(3).UnixSeconds);
     }
 
+    [Fact]
+    public void Accepted_primary_is_not_asked_again_for_a_snapshot_whose_number_it_has_repeated()
+    {
+        const long Resumed = StandbyLimits.LeastMountId, Accepted = Resumed + 1;
+        SnapshotId repeated = At(3) with { UnixSeconds = 10 }, later = At(4) with { UnixSeconds = 11 };
+        var accepted = new VolumeBranch(Accepted, Well.Epoch, "a", new(later, Resumed)) { RepeatsFrom = repeated };
+        StandbyRecord record = Well with { Branches = [new(Resumed, Well.Epoch, "a"), accepted], HasCopy = false };
+        Dictionary<string, long> labels = new[] { At(2), At(3), repeated, later }.ToDictionary(one => $"{one}", _ => Resumed);
+        ReplicaReport primary = Serving(2) with { Snapshots = [At(2), repeated, later], Labels = labels, Mount = Accepted };
+
+        StandbyRecord next = Settle(record, primary, Copy(2, 3) with { Labels = labels });
+
+        Assert.Equal((null, At(3)), (next.Setback, next.LastFork?.Kept));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
