@@ -14,6 +14,9 @@ public static class ComposeNames
     /// <summary>On a pod: the pushed digests of its image. With them, a push under the same tag changes the service.</summary>
     public const string PushedVersionAnnotation = "hive.io/pushed-version";
 
+    /// <summary>On a claim: the digest of the path that was copied into it.</summary>
+    public const string CopiedAnnotation = "compose.hive.io/copied";
+
     /// <summary>Ends the name of the Service with a service's <see cref="LastingAddress"/>.</summary>
     public const string AddressSuffix = "-lasting-address";
 

@@ -16,6 +16,9 @@ public interface IProjectFiles
 
     byte[] ReadBytes(string path);
 
+    /// <summary>A SHA-256 in hex of the names, modes and contents at or below a path. It is the same in every checkout.</summary>
+    string DigestOf(string path);
+
     /// <summary>Lists the file itself, or all that a folder holds. The caller may stop early.</summary>
     IEnumerable<ProjectFile> List(string path);
 }

@@ -9,6 +9,12 @@ public sealed class KnownImages
     /// <summary>For each service, the digests that were pushed last under the name of its image.</summary>
     public Dictionary<string, string> Pushed { get; } = [];
 
+    /// <summary>For each service, the digest behind its tag. It is null if a node has the image, but not from a registry.</summary>
+    public Dictionary<string, string?> Digests { get; } = [];
+
+    /// <summary>The claims that go on standing for large read-only paths, because the user may not push images.</summary>
+    public HashSet<string> KeptCopies { get; } = [];
+
     /// <summary>For each service, the <c>VOLUME</c> paths of its image that a node has found unmounted.</summary>
     public Dictionary<string, string[]> Volumes { get; } = [];
 }

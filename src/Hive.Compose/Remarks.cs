@@ -32,4 +32,7 @@ public sealed class Remarks
 internal sealed class ComposeException(SourceLine place, string message) : Exception(message)
 {
     public SourceLine Place { get; } = place;
+
+    /// <summary>The key whose value is wrong. Null if the mistake is in no single value.</summary>
+    public string? Key { get; init; }
 }

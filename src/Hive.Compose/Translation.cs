@@ -20,7 +20,24 @@ public sealed record ServicePlan(string Name, IReadOnlyList<Manifest> Objects, I
 
     /// <summary>True if its pod waits until each <c>VOLUME</c> of its image has a mount.</summary>
     public bool KeepsImageVolumes { get; init; }
+
+    /// <summary>The claims that must be on its node: its own, and those of the services that share volumes with it.</summary>
+    public IReadOnlyList<string> ClaimsOfGroup { get; init; } = [];
+
+    /// <summary>The images that the client must push for its large read-only paths.</summary>
+    public IReadOnlyList<FileImage> Files { get; init; } = [];
+
+    /// <summary>Null unless its image is a tag that a registry may change.</summary>
+    public ImagePull? Pull { get; init; }
 }
+
+/// <param name="Image">The name, whose tag follows from the content.</param>
+/// <param name="Source">The file or folder of the user's machine.</param>
+public sealed record FileImage(string Image, string Source);
+
+/// <param name="Image">The name that the Compose file gives to the image.</param>
+/// <param name="IsAlways">True if each apply asks the registry again.</param>
+public sealed record ImagePull(string Image, bool IsAlways);
 
 /// <summary>A service that must run before another one is applied.</summary>
 /// <param name="MustBeReady">It must also be healthy or, as a Job, complete.</param>
@@ -29,7 +46,14 @@ public sealed record Prerequisite(string Service, bool MustBeReady, bool IsRequi
 /// <param name="Source">The file or folder of the user's machine that fills the new claim. Null if there is none.</param>
 /// <param name="Companions">The claims that must be on the same node.</param>
 /// <param name="NodeSelector">The labels that this node must have.</param>
-public sealed record ClaimPlan(Manifest Claim, string? Source, IReadOnlyList<string> Companions, StringMap NodeSelector);
+public sealed record ClaimPlan(Manifest Claim, string? Source, IReadOnlyList<string> Companions, StringMap NodeSelector)
+{
+    /// <summary>True if several services need the claims of <see cref="Companions"/>.</summary>
+    public bool IsInSharedGroup { get; init; }
+
+    /// <summary>The path that the claim stands for, even an empty one. Null if there is none, or if the user has chosen a claim.</summary>
+    public string? ComparedPath { get; init; }
+}
 
 /// <param name="Image">The name that the Compose file gives to the image.</param>
 /// <param name="Options">For the build command of Docker or Podman.</param>

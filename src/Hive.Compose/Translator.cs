@@ -6,31 +6,57 @@ namespace Hive.Compose;
 public static class Translator
 {
     /// <summary>Translates all services. Returns null if a remark stops the project.</summary>
-    public static Translation? Translate(ComposeProject project, string @namespace, KnownImages images, Remarks remarks)
+    public static Translation? Translate(
+        ComposeProject project, string @namespace, KnownImages images, KnownSecrets secrets, Remarks remarks)
     {
-        try
+        Element document = project.Document.Copy();
+        while (true)
         {
-            var scope = new ProjectScope(project, @namespace, images, remarks);
-            var storage = new Storage(scope);
-            var plans = new List<ServicePlan>();
-            foreach (ServiceScope service in scope.Services) plans.Add(Translate(service, storage, plans));
-            ClaimPlan[] claims = [.. storage.PlanClaims()];
-            UnreadKeys.Report(scope.Document, remarks);
+            try
+            {
+                Translation translation = Translate(new ProjectScope(project, document, @namespace, images, secrets, remarks));
+                return remarks.Stops ? null : translation;
+            }
+            catch (ComposeException mistake)
+            {
+                // A user wants all refusals at once, so the translation begins again without the refused key.
+                remarks.Stop(mistake);
+                if (!RemoveCause(document, mistake)) return null;
+            }
+        }
+    }
 
-            Manifest space = scope.ManifestOf(new Namespace { Metadata = new() { Name = @namespace } }, scope.Document);
-            return remarks.Stops ? null : new Translation(space, claims, plans);
-        }
-        catch (ComposeException mistake)
+    /// <summary>Removes the key of a service, network or volume that has the mistake. Returns false if there is no such key.</summary>
+    private static bool RemoveCause(Element document, ComposeException mistake)
+    {
+        static IEnumerable<Element> ValuesOf(Element owner) => owner.Mapping?.Values.AsEnumerable() ?? [];
+        bool HasMistake(Element value) => value.Descendants().Any(one => one.Place == mistake.Place && one.Key == mistake.Key);
+
+        foreach (Element owner in ValuesOf(document).SelectMany(ValuesOf))
         {
-            remarks.Stop(mistake);
-            return null;
+            if (ValuesOf(owner).FirstOrDefault(HasMistake) is not { } cause) continue;
+            return owner.Mapping!.Remove(cause.Key);
         }
+        return false;
+    }
+
+    private static Translation Translate(ProjectScope scope)
+    {
+        var storage = new Storage(scope);
+        var plans = new List<ServicePlan>();
+        foreach (ServiceScope service in scope.Services) plans.Add(Translate(service, storage, plans));
+        ClaimPlan[] claims = [.. storage.PlanClaims()];
+        UnreadKeys.Report(scope.Document, scope.Remarks);
+
+        Manifest space = scope.ManifestOf(new Namespace { Metadata = new() { Name = scope.Namespace } }, scope.Document);
+        return new Translation(space, claims, plans);
     }
 
     private static ServicePlan Translate(ServiceScope service, Storage storage, List<ServicePlan> earlier)
     {
         ImageBuild? build = Images.Translate(service);
         Programs.Translate(service);
+        ExposedSecrets.Check(service);
         Privileges.Translate(service);
         Limits.Translate(service);
         Placement.Translate(service);
@@ -44,6 +70,12 @@ public static class Translator
         new PodVolumes(service, storage).Translate();
         Prerequisite[] needs = [.. Dependencies.Translate(service, earlier)];
         Workloads.Translate(service, ports);
-        return new ServicePlan(service.Source.Key, service.Objects, needs, build) { KeepsImageVolumes = ImageVolumes.AreKept(service) };
+        return new ServicePlan(service.Source.Key, service.Objects, needs, build)
+        {
+            KeepsImageVolumes = ImageVolumes.AreKept(service),
+            ClaimsOfGroup = storage.ClaimsOf(storage.GroupOf(service)),
+            Files = service.Files,
+            Pull = service.Pull,
+        };
     }
 }

@@ -11,6 +11,12 @@ internal static class Publishing
             ContainerPort[] declared = [.. ports.All.Select(port => new ContainerPort { Port = port.Number, Protocol = port.Protocol })];
             service.Container = service.Container with { Ports = declared };
         }
+        // A node that passes a call to another one must give it its own address.
+        string policy = service.Option("keep_visitor_address").IsOn() ? ServiceExternalTrafficPolicy.Local : "";
+        if (policy.Length > 0 && ports.Published.Count == 0)
+        {
+            service.Remarks.Warn(service.Option("keep_visitor_address")!, "has no effect without a published port");
+        }
         foreach (var alike in ports.Published.GroupBy(port => (port.Address, IsFixed: port.Outer is not null)))
         {
             (string suffix, ServiceSpec spec) = alike.Key switch
@@ -19,7 +25,7 @@ internal static class Publishing
                 (_, false) => ("node-ports", new ServiceSpec { Type = ServiceType.NodePort }),
                 _ => ("ports", new ServiceSpec { Type = ServiceType.LoadBalancer, AllocateLoadBalancerNodePorts = false }),
             };
-            spec = spec with { Selector = service.Selector, Ports = [.. alike.Select(PortOf)] };
+            spec = spec with { Selector = service.Selector, Ports = [.. alike.Select(PortOf)], ExternalTrafficPolicy = policy };
             service.Add($"{service.Name}-{suffix}", new Service { Spec = spec });
         }
         if (ports.Web is { } web) AddIngress(service, web);

@@ -31,8 +31,7 @@ internal sealed class DocumentLoader(
     public static EnvFile ReadVariables(
         IProjectFiles files, string folder, IReadOnlyList<string> named, Func<string, string?> outer, Remarks remarks)
     {
-        string usual = Path.Combine(folder, ".env");
-        if (named.Count == 0 && files.KindOf(usual) is PathKind.File or PathKind.Special) named = [usual];
+        if (named.Count == 0) named = ProjectVariables.UsualEnvFiles([folder], files, outer);
         var read = new EnvFile(outer, remarks);
         foreach (string file in named) read.Read(file, files.ReadText(file));
         return read;

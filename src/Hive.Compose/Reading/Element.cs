@@ -125,7 +125,14 @@ internal sealed record Element(SourceLine Place)
 
     public string Describe(string text) => Key.Length > 0 ? $"{Key}: {text}" : text;
 
-    public ComposeException Mistake(string text) => new(Place, Describe(text));
+    public ComposeException Mistake(string text) => new(Place, Describe(text)) { Key = Key };
+
+    /// <summary>This value and all below it. They do not count as read.</summary>
+    public IEnumerable<Element> Descendants()
+    {
+        IEnumerable<Element> children = Sequence ?? Mapping?.Values.AsEnumerable() ?? [];
+        return children.SelectMany(child => child.Descendants()).Prepend(this);
+    }
 
     public JsonNode? ToJson()
     {

@@ -16,10 +16,13 @@ internal static class Images
             : $"{service.Project.Source.Name}-{service.Source.Key}".ToLowerInvariant();
         string? built = service.Project.Images.Built.GetValueOrDefault(image);
         string policy = PullPolicy(service);
+        service.Pull = MayChange(service, image, policy) ? new ImagePull(image, IsAlways: policy == "Always") : null;
+        string? digest = service.Pull is null ? null : service.Project.Images.Digests.GetValueOrDefault(service.Source.Key);
+        string? fixedImage = built ?? (digest is null ? null : $"{image}@{digest}");
         service.Container = service.Container with
         {
-            Image = built ?? image,
-            ImagePullPolicy = built is null ? policy : "IfNotPresent",
+            Image = fixedImage ?? image,
+            ImagePullPolicy = fixedImage is null ? policy : "IfNotPresent",
         };
         // A built image gets a new tag with each version.
         if (built is null && service.Project.Images.Pushed.TryGetValue(service.Source.Key, out string? pushed))
@@ -34,13 +37,30 @@ internal static class Images
         return new ImageBuild(image, build.Require("context").Text, [.. Options(service, build)], build["dockerfile_inline"]?.Text);
     }
 
-    private static string PullPolicy(ServiceScope service) =>
-        service["pull_policy"]?.OneOf("always", "never", "missing", "if_not_present", "build") switch
+    /// <summary>False for an image that has a digest, that Hive has built in, or that is built or pushed.</summary>
+    private static bool MayChange(ServiceScope service, string image, string policy)
+    {
+        KnownImages known = service.Project.Images;
+        bool isOwn = service["build"] is not null || known.Built.ContainsKey(image) || known.Pushed.ContainsKey(service.Source.Key);
+        bool isFixed = image.Contains('@', StringComparison.Ordinal) || image.StartsWith("hive.io/", StringComparison.Ordinal);
+        return !isOwn && !isFixed && policy != "Never";
+    }
+
+    private static string PullPolicy(ServiceScope service)
+    {
+        Element? policy = service["pull_policy"];
+        if (policy is not null && (policy.Text is "daily" or "weekly" || policy.Text.StartsWith("every_", StringComparison.Ordinal)))
+        {
+            service.Remarks.Warn(policy, "each apply asks the registry, as with always");
+            return "Always";
+        }
+        return policy?.OneOf("always", "never", "missing", "if_not_present", "build") switch
         {
             "always" => "Always",
             "never" => "Never",
             _ => "IfNotPresent",
         };
+    }
 
     private static IEnumerable<string> Options(ServiceScope service, Element build)
     {

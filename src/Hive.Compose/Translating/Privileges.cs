@@ -13,7 +13,7 @@ internal static class Privileges
             Capabilities = added.Length + dropped.Length > 0 ? new() { Add = added, Drop = dropped } : null,
         };
         if (service["user"] is { Text.Length: > 0 } user) context = WithUser(service, context, user);
-        context = service.Source.ItemsOf("security_opt").Aggregate(context, WithOption);
+        context = service.Source.ItemsOf("security_opt").Aggregate(context, (known, option) => WithOption(service, known, option));
         if (context != new SecurityContext()) service.Container = service.Container with { SecurityContext = context };
 
         long[] groups = [.. service.Source.ItemsOf("group_add").Select(group => IdOf(group.Text) ?? throw NamedGroup(group))];
@@ -45,6 +45,13 @@ internal static class Privileges
     private static long? IdOf(string name) => name == "root" ? 0 : TypedValues.NumberIn(name);
 
     private static ComposeException NamedGroup(Element group) => group.Mistake("Hive needs the number of the group, not its name");
+
+    private static SecurityContext WithOption(ServiceScope service, SecurityContext context, Element option)
+    {
+        if (option.Text.Split([':', '='], 2) is not ["label", "disable"]) return WithOption(context, option);
+        service.Remarks.Warn(option, $"{option.Text} has no effect: the node decides the labels of SELinux");
+        return context;
+    }
 
     private static SecurityContext WithOption(SecurityContext context, Element option) => option.Text.Split([':', '='], 2) switch
     {

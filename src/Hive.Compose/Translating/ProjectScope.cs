@@ -8,10 +8,12 @@ internal sealed class ProjectScope
 {
     private readonly Dictionary<(string Kind, string Name), Element> _origins = [];
 
-    public ProjectScope(ComposeProject project, string @namespace, KnownImages images, Remarks remarks)
+    /// <param name="document">The project's document, without the keys that were refused already.</param>
+    public ProjectScope(
+        ComposeProject project, Element document, string @namespace, KnownImages images, KnownSecrets secrets, Remarks remarks)
     {
-        (Source, Namespace, Images, Remarks) = (project, @namespace, images, remarks);
-        Document = project.Document.Copy();
+        (Source, Namespace, Images, Secrets, Remarks) = (project, @namespace, images, secrets, remarks);
+        Document = document.Copy();
         Labels = StringMap.Of((ComposeNames.ProjectLabel, ComposeNames.Of(Document.Require("name").Text)));
         Services = [.. project.Services.Select(name => new ServiceScope(this, Document.Require("services").Require(name)))];
     }
@@ -22,6 +24,8 @@ internal sealed class ProjectScope
     public Element Document { get; }
 
     public KnownImages Images { get; }
+
+    public KnownSecrets Secrets { get; }
 
     public string Namespace { get; }
 

@@ -26,6 +26,12 @@ internal sealed class ServiceScope(ProjectScope project, Element source)
 
     public List<Manifest> Objects { get; } = [];
 
+    /// <inheritdoc cref="ServicePlan.Files"/>
+    public List<FileImage> Files { get; } = [];
+
+    /// <inheritdoc cref="ServicePlan.Pull"/>
+    public ImagePull? Pull { get; set; }
+
     public int Replicas => (source["deploy"]?["replicas"] ?? source["scale"])?.AsCount() ?? 1;
 
     public bool IsGlobal => source["deploy"]?["mode"]?.OneOf("replicated", "global") == "global";
@@ -47,7 +53,7 @@ internal sealed class ServiceScope(ProjectScope project, Element source)
     /// </summary>
     public string AddVersioned(string stem, HiveObject value)
     {
-        string name = $"{stem}-{ComposeNames.Hash(HiveJson.Write(value))}";
+        string name = value is Secret secret ? project.Secrets.NameOf(stem, secret) : $"{stem}-{ComposeNames.Hash(HiveJson.Write(value))}";
         if (Objects.All(known => known.Name != name)) Add(name, value);
         return name;
     }

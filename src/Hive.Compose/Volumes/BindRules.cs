@@ -14,6 +14,9 @@ internal enum BindForm
     /// <summary>Read-only files, which each apply renews.</summary>
     Files,
 
+    /// <summary>The same for files that are too many for a Secret. They are pushed as an image.</summary>
+    Layer,
+
     /// <summary>A claim that is filled once.</summary>
     Volume,
 }
@@ -57,13 +60,14 @@ internal sealed class BindRules(ComposeProject project, Remarks remarks)
         {
             return Ask(mount, $"{source} belongs to the machine, and a node has another one or none");
         }
-        if (chosen == BindForm.Files && !IsSmall(source))
-        {
-            throw mount.Mistake($"{source} must have 1 to {MostFiles} plain files with at most {MostFileBytes >> 10} KiB together");
-        }
+        bool hasFiles = project.Files.List(source).Any();
+        if (chosen == BindForm.Files && !hasFiles) throw mount.Mistake($"{source} has no files");
+        if (chosen == BindForm.Files && !IsSmall(source)) return BindForm.Layer;
         if (chosen is not null) return chosen.Value;
         if (IsSmall(source) && IsConfiguration(service, mount, kind)) return BindForm.Files;
-        return IsLarge(source) ? Ask(mount, $"{source} has more than 1 GiB") : BindForm.Volume;
+        if (IsLarge(source)) return Ask(mount, $"{source} has more than 1 GiB");
+        bool isOnlyRead = mount["read_only"].IsOn() && !HasInnerMount(service, target);
+        return hasFiles && isOnlyRead ? BindForm.Layer : BindForm.Volume;
     }
 
     private BindForm Ask(Element mount, string reason)
@@ -98,12 +102,15 @@ internal sealed class BindRules(ComposeProject project, Remarks remarks)
         return false;
     }
 
+    /// <summary>A mount point cannot be made in a read-only folder.</summary>
+    private static bool HasInnerMount(ServiceScope service, string target) =>
+        service.Source.ItemsOf("volumes").Any(other => IsBelow(other.Require("target").Text, target));
+
     /// <summary>Few users write <c>:ro</c>. A text file, or a folder at a place for settings, is taken as configuration too.</summary>
     private bool IsConfiguration(ServiceScope service, Element mount, PathKind kind)
     {
         string target = mount.Require("target").Text;
-        // A mount point cannot be made in a read-only folder.
-        if (service.Source.ItemsOf("volumes").Any(other => IsBelow(other.Require("target").Text, target))) return false;
+        if (HasInnerMount(service, target)) return false;
         if (mount["read_only"].IsOn() || IsBelow(target, "/etc")) return true;
         if (target.StartsWith("/docker-entrypoint", StringComparison.Ordinal)) return true;
         if (kind == PathKind.Folder) return false;

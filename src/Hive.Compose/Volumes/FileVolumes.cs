@@ -6,7 +6,7 @@ namespace Hive.Compose;
 /// <summary>Puts secrets, configs and small mounted files into Secrets and ConfigMaps.</summary>
 internal static class FileVolumes
 {
-    private const int Readable = 0b100_100_100, AllPermissions = 0b111_111_111;
+    private const int Readable = 0b100_100_100, AllPermissions = 0b111_111_111, TagLength = 32;
 
     /// <summary>A mounted file may hold a password, so it goes into a Secret.</summary>
     public static (Volume, VolumeMount) OfBind(ServiceScope service, Mount mount)
@@ -27,6 +27,17 @@ internal static class FileVolumes
         string name = service.AddVersioned($"{service.Name}-files", new Secret { Data = data });
         var volume = new Volume { Secret = new() { SecretName = name, Items = items } };
         return (volume, new() { MountPath = mount.Target, ReadOnly = true, SubPath = isFile ? items[0].Path : "" });
+    }
+
+    /// <summary>Any pod can mount an image whose name it knows, so the tag is too long to guess.</summary>
+    public static (Volume, VolumeMount) OfLargeBind(ServiceScope service, Mount mount, string name)
+    {
+        IProjectFiles files = service.Project.Source.Files;
+        string image = $"localhost/{service.Project.Namespace}/{name}:{files.DigestOf(mount.Source)[..TagLength]}";
+        service.Files.Add(new FileImage(image, mount.Source));
+        string subPath = files.KindOf(mount.Source) == PathKind.File ? Path.GetFileName(mount.Source) : "";
+        var volume = new Volume { Image = new() { Reference = image, PullPolicy = "Never" } };
+        return (volume, new() { MountPath = mount.Target, ReadOnly = true, SubPath = subPath });
     }
 
     public static (Volume, VolumeMount) OfSecret(ServiceScope service, Element use)

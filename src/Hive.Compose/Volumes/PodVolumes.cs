@@ -41,6 +41,9 @@ internal sealed class PodVolumes(ServiceScope service, Storage storage)
             case BindForm.Files:
                 Add(FileVolumes.OfBind(service, mount));
                 break;
+            case BindForm.Layer:
+                Add(FileVolumes.OfLargeBind(service, mount, storage.NameOfCopy(mount)));
+                break;
             case BindForm.Volume:
                 bool isFile = service.Project.Source.Files.KindOf(mount.Source) == PathKind.File;
                 Add(Claimed(mount), place with { SubPath = isFile ? Path.GetFileName(mount.Source) : "" });
@@ -62,6 +65,8 @@ internal sealed class PodVolumes(ServiceScope service, Storage storage)
             Add(InMemory(mount.Written["tmpfs"]?["size"]), place);
             return;
         }
+        if (mount.Written["bind"] is { } bind) service.Remarks.Warn(bind.Place, "volumes: the node decides how a named volume is mounted");
+        mount.Written.Remove("bind");
         Element? options = mount.Written["volume"];
         place = place with { SubPath = options?["subpath"]?.Text ?? "" };
         Add(mount.Claim is null ? new Volume { EmptyDir = new() } : Claimed(mount), place);

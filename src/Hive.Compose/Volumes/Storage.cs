@@ -20,6 +20,9 @@ internal sealed class Storage
     private readonly Dictionary<ServiceScope, List<Mount>> _mounts = [];
     private readonly OrderedDictionary<string, (PersistentVolumeClaim Claim, Element Origin, string? Source)> _claims = [];
 
+    /// <summary>The <see cref="ClaimPlan.ComparedPath"/> of each claim that has one.</summary>
+    private readonly Dictionary<string, string> _comparedPaths = [];
+
     public Storage(ProjectScope project)
     {
         _project = project;
@@ -65,8 +68,20 @@ internal sealed class Storage
         {
             List<ServiceScope> group = GroupOf(_project.Services.First(service => ClaimsOf([service]).Contains(claim.Name)));
             var selector = StringMap.FromPairs(group.SelectMany(service => service.Pod.NodeSelector));
-            yield return new ClaimPlan(_project.ManifestOf(claim, origin), source, ClaimsOf(group), selector);
+            yield return new ClaimPlan(_project.ManifestOf(claim, origin), source, ClaimsOf(group), selector)
+            {
+                IsInSharedGroup = group.Count > 1,
+                ComparedPath = _comparedPaths.GetValueOrDefault(claim.Name),
+            };
         }
+    }
+
+    /// <summary>The name of the claim or the image that stands for a path.</summary>
+    public string NameOfCopy(Mount mount)
+    {
+        string path = Shown(mount);
+        string stem = path == "." ? "project" : ComposeNames.Of(Path.GetFileName(path));
+        return $"{stem}-{ComposeNames.Hash(path)}";
     }
 
     private Mount Read(ServiceScope service, Element written, BindRules rules)
@@ -77,13 +92,16 @@ internal sealed class Storage
         if (type == "tmpfs") return mount;
         if (type == "volume") return mount with { Claim = written["source"] is null ? AddAnonymous(service, mount) : AddNamed(mount) };
         BindForm form = rules.Decide(service, written);
-        return mount with { Form = form, Claim = form == BindForm.Volume ? AddCopy(mount) : null };
+        if (form == BindForm.Layer && _project.Images.KeptCopies.Contains(NameOfCopy(mount))) form = BindForm.Volume;
+        if (form != BindForm.Volume) return mount with { Form = form };
+        if (BindRules.ChosenBy(service, mount.Target) is null) _comparedPaths[NameOfCopy(mount)] = mount.Source;
+        return mount with { Form = form, Claim = AddCopy(mount) };
     }
 
     /// <summary>A service that only reads a path must see what another one writes there.</summary>
     private Mount Share(ServiceScope service, Mount mount, Mount[] copied)
     {
-        if (mount.Form is not (BindForm.Files or BindForm.Volume)) return mount;
+        if (mount.Form is not (BindForm.Files or BindForm.Layer or BindForm.Volume)) return mount;
         if (copied.FirstOrDefault(other => BindRules.IsBelow(mount.Source, other.Source)) is { } outer)
         {
             _project.Remarks.Warn(mount.Written, $"{Shown(mount)} and {Shown(outer)} become separate copies");
@@ -91,9 +109,6 @@ internal sealed class Storage
         if (BindRules.ChosenBy(service, mount.Target) is not null) return mount;
         if (copied.FirstOrDefault(other => other.Source == mount.Source) is { } same)
         {
-            _project.Remarks.Warn(mount.Written, HasContent(mount)
-                ? $"{Shown(mount)} is copied once into the claim {same.Claim}. Later changes on this machine do not arrive"
-                : $"{Shown(mount)} has no files on this machine, so the claim {same.Claim} starts empty");
             return mount with { Form = BindForm.Volume, Claim = same.Claim };
         }
         if (mount.IsReadOnly) return mount;
@@ -147,9 +162,7 @@ internal sealed class Storage
 
     private string AddCopy(Mount mount)
     {
-        string path = Shown(mount);
-        string stem = path == "." ? "project" : ComposeNames.Of(Path.GetFileName(path));
-        string name = $"{stem}-{ComposeNames.Hash(path)}";
+        string name = NameOfCopy(mount);
         _claims.TryAdd(name, (NewClaim(name, null), mount.Written, HasContent(mount) ? mount.Source : null));
         return name;
     }

@@ -1,3 +1,5 @@
+using Hive.Commands.Applying;
+using Hive.Compose;
 using Hive.Objects;
 using Xunit;
 using static Hive.Tests.Composing.TranslationTests;
@@ -39,4 +41,103 @@ public sealed class BehaviourTests
     [InlineData("expose: [9000]", "", "Recreate")]
     public void Backend_with_a_health_check_starts_before_the_old_one_ends(string keys, string rest, string strategy) =>
         Assert.Equal(strategy, All<Deployment>(Web(keys, rest)).Single(one => one.Name == "web").Spec.Strategy.Type);
+
+    [Fact]
+    public void All_refusals_come_at_once()
+    {
+        SampleProject sample = Web("mem_limit: lots, user: ann:staff, enviroment: {}", "  db: {image: a, network_mode: service:web}");
+
+        Assert.Null(sample.Translate());
+        IEnumerable<string> keys = sample.Remarks.InOrder.Where(remark => remark.Stops).Select(remark => remark.Text.Split(':')[0]);
+        Assert.Equal(["enviroment", "mem_limit", "network_mode", "user"], keys.Order());
+    }
+
+    [Theory]
+    [InlineData("volumes: [data:/data:z]", "volumes: {data: }")]
+    [InlineData("security_opt: [label=disable]", "")]
+    [InlineData("pull_policy: daily", "")]
+    public void Key_that_cannot_harm_only_gives_a_warning(string keys, string rest)
+    {
+        SampleProject sample = Web(keys, rest);
+
+        Assert.NotNull(sample.Translate());
+        Assert.Single(sample.Remarks.InOrder);
+    }
+
+    [Fact]
+    public void Published_port_can_keep_the_address_of_the_visitor()
+    {
+        Service[] services = All<Service>(Web("ports: [80:80], x-hive: {keep_visitor_address: true}"));
+
+        Assert.Equal("Local", services.Single(one => one.Name == "web-ports").Spec.ExternalTrafficPolicy);
+    }
+
+    [Fact]
+    public void Large_read_only_folder_is_an_image_whose_name_follows_its_content()
+    {
+        static string? ImageWith(char letter) =>
+            Assert.Single(PodOf(Web("volumes: [./site:/www:ro]", $"--- site/photo\n{new string(letter, 200_000)}")).Volumes).Image?.Reference;
+
+        Assert.Matches("^localhost/shop/site-[0-9a-f]{8}:[0-9a-f]{32}$", ImageWith('a'));
+        Assert.Equal(ImageWith('a'), ImageWith('a'));
+        Assert.NotEqual(ImageWith('a'), ImageWith('b'));
+    }
+
+    [Fact]
+    public void Large_folder_stays_a_claim_if_another_service_writes_it()
+    {
+        string rest = $"  writer: {{image: a, volumes: [./site:/out]}}\n--- site/photo\n{new string('a', 200_000)}";
+
+        Assert.NotNull(Assert.Single(PodOf(Web("volumes: [./site:/www:ro]", rest)).Volumes).PersistentVolumeClaim);
+    }
+
+    [Theory]
+    [InlineData("pull_policy: always", "web@sha256:1", "IfNotPresent")]
+    [InlineData("pull_policy: never", "web", "Never")]
+    [InlineData("build: .", "web", "IfNotPresent")]
+    public void Workload_records_the_digest_behind_its_tag(string keys, string image, string policy)
+    {
+        SampleProject sample = Web(keys);
+        sample.Images.Digests["web"] = "sha256:1";
+
+        Container container = PodOf(sample).Containers[0];
+
+        Assert.Equal((image, policy), (container.Image, container.ImagePullPolicy));
+    }
+
+    [Theory]
+    [InlineData("docker.io/library/nginx@sha256:1", "nginx:1", "sha256:1")]
+    [InlineData("nas:5000/app@sha256:1", "nas:5000/app", "sha256:1")]
+    [InlineData("docker.io/library/other@sha256:1", "nginx:1", null)]
+    [InlineData("docker://sha256:1", "nginx:1", null)]
+    public void Digest_counts_only_if_it_is_of_the_named_repository(string imageId, string image, string? digest) =>
+        Assert.Equal(digest, ImageFacts.DigestIn(imageId, image));
+
+    [Fact]
+    public void Name_of_a_Secret_cannot_be_computed_from_a_guess_and_stays_with_its_content()
+    {
+        static Secret SecretOf(string password, byte salt, params Secret[] present)
+        {
+            SampleProject sample = Web("env_file: file", $"--- file\nPASSWORD={password}");
+            sample.Secrets = new KnownSecrets(present, [salt]);
+            return Assert.Single(All<Secret>(sample));
+        }
+        Secret first = SecretOf("summer", salt: 1);
+
+        Assert.NotEqual(first.Name, SecretOf("summer", salt: 2).Name);
+        Assert.Equal(first.Name, SecretOf("summer", salt: 2, first).Name);
+        Assert.NotEqual(first.Name, SecretOf("winter", salt: 2, first).Name);
+    }
+
+    [Theory]
+    [InlineData("healthcheck: {test: 'ping -p${WORD}'}", true)]
+    [InlineData("labels: {login: 'ann:${WORD}'}", true)]
+    [InlineData("healthcheck: {test: 'ping -p$$PASSWORD'}", false)]
+    public void Password_that_also_stands_in_the_pod_gives_a_warning(string keys, bool warns)
+    {
+        SampleProject sample = Web($"environment: {{PASSWORD: $WORD}}, {keys}", "--- .env\nWORD=summer");
+
+        Assert.NotNull(sample.Translate());
+        Assert.Equal(warns, sample.Remarks.InOrder.Any(remark => remark.Text.Contains("value of PASSWORD", StringComparison.Ordinal)));
+    }
 }

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
 using Hive.Compose;
@@ -25,6 +26,8 @@ public sealed partial class SampleProject : IProjectFiles
 
     public KnownImages Images { get; } = new();
 
+    public KnownSecrets Secrets { get; set; } = KnownSecrets.None;
+
     public Remarks Remarks { get; } = new();
 
     public IEnumerable<string> Sources =>
@@ -41,7 +44,7 @@ public sealed partial class SampleProject : IProjectFiles
         new([.. Sources.Select(file => new ComposeSource(file, ReadText(file)))], this, Shell.GetValueOrDefault), Remarks);
 
     public Translation? Translate() =>
-        Read() is { } project ? Translator.Translate(project, "shop", Images, Remarks) : null;
+        Read() is { } project ? Translator.Translate(project, "shop", Images, Secrets, Remarks) : null;
 
     public void Save()
     {
@@ -57,6 +60,9 @@ public sealed partial class SampleProject : IProjectFiles
     public UserText ReadText(string path) => UserText.Decode(ReadBytes(path));
 
     public byte[] ReadBytes(string path) => Encoding.UTF8.GetBytes(Files[path]);
+
+    public string DigestOf(string path) =>
+        Convert.ToHexStringLower(SHA256.HashData([.. List(path).SelectMany(file => ReadBytes(file.Path))]));
 
     public IEnumerable<ProjectFile> List(string path) => Files
         .Where(file => (file.Key + "/").StartsWith(path + "/", StringComparison.Ordinal))

@@ -35,6 +35,7 @@ internal static class ApplyCommand
             Atomic,
             CommandContext.Namespace,
             GivenFiles.NoBuild,
+            GivenFiles.Pull,
             GivenFiles.RemoveOrphans,
         };
         GivenFiles.AddOptionsTo(command);
@@ -63,9 +64,11 @@ internal static class ApplyCommand
         if (given.Project is { } project)
         {
             if (isAtomic) throw new UsageException("a Compose file is checked as a whole and then applied in steps; leave out --atomic");
+            bool pulls = parsed.GetValue(GivenFiles.Pull);
+            if (pulls && dryRun != DryRun.None) throw new UsageException("--dry-run asks no registry; leave out --pull");
             ComposeApply apply = await ComposeApply.PrepareAsync(context, project, parsed.GetValue(GivenFiles.RemoveOrphans), cancellation);
             return dryRun == DryRun.None
-                ? await apply.RunAsync(!parsed.GetValue(GivenFiles.NoBuild), wait, cancellation)
+                ? await apply.RunAsync(!parsed.GetValue(GivenFiles.NoBuild), pulls, wait, cancellation)
                 : await apply.PretendAsync(dryRun, cancellation);
         }
         string? space = parsed.GetValue(CommandContext.Namespace);

@@ -1,12 +1,11 @@
-using System.Formats.Tar;
 using System.IO.Pipelines;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Compose;
 using Hive.Context;
-using Hive.Images.Volumes;
 using Hive.Objects;
 using Hive.Objects.Yaml;
+using Hive.Platform;
 using Hive.Transfer.Volumes;
 
 namespace Hive.Commands.Applying;
@@ -21,13 +20,25 @@ internal sealed class ClaimFiller(KubernetesClient client, string space, Cancell
 
     private readonly ObjectReader _reader = new(client, space, cancellation);
 
+    /// <summary>Returns a new claim with its node, if it needs a certain one.</summary>
+    public static Manifest Placed(ClaimPlan plan, ClaimPlacement placement) =>
+        Annotated(plan.Claim, VolumeAnnotations.SelectedNode, placement.NodeOf(plan.Claim.Name));
+
     /// <summary>The manifest by which a claim is created.</summary>
-    public static Manifest Held(ClaimPlan plan)
+    public static Manifest Held(ClaimPlan plan, ClaimPlacement placement, IProjectFiles files)
     {
-        if (plan.Source is null) return plan.Claim;
-        var document = (JsonObject)plan.Claim.Document.DeepClone();
-        document["metadata"]!["annotations"] = new JsonObject { [LocalStorage.AwaitingData] = Mark };
-        return plan.Claim with { Document = document };
+        Manifest claim = Annotated(Placed(plan, placement), ComposeNames.CopiedAnnotation, DigestOf(plan, files));
+        return Annotated(claim, LocalStorage.AwaitingData, plan.Source is null ? null : Mark);
+    }
+
+    /// <summary>Tells that a path is copied only once: before the copy, and whenever the path differs from it.</summary>
+    public static void MentionCopies(IEnumerable<ClaimPlan> plans, LiveProject live, ComposeInput input)
+    {
+        foreach (ClaimPlan plan in plans.Where(plan => plan.ComparedPath is not null))
+        {
+            string? warning = live.Find(plan.Claim) is { } present ? CompareCopy(plan, present, input) : DescribeFirstCopy(plan);
+            if (warning is not null) Console.Error.WriteLine(TerminalText.Line($"Warning: {plan.ComparedPath} {warning}"));
+        }
     }
 
     /// <summary>Refuses, before anything is written, a claim that would hold its pods back for good.</summary>
@@ -51,7 +62,7 @@ internal sealed class ClaimFiller(KubernetesClient client, string space, Cancell
         }
     }
 
-    public async Task FillAsync(IReadOnlyList<ClaimPlan> plans)
+    public async Task FillAsync(IReadOnlyList<ClaimPlan> plans, ClaimPlacement placement)
     {
         foreach (PersistentVolumeClaim claim in await _reader.ListAsync<PersistentVolumeClaim>())
         {
@@ -61,7 +72,12 @@ internal sealed class ClaimFiller(KubernetesClient client, string space, Cancell
             if (plan.Source is null || claim.Metadata.Annotations.Get(LocalStorage.AwaitingData) != Mark) continue;
 
             Console.WriteLine($"copying {plan.Source} into the claim {claim.Name}");
-            string? node = claim.Spec.VolumeName.Length > 0 ? null : await ChooseNodeAsync(plan);
+            bool isBound = claim.Spec.VolumeName.Length > 0;
+            string? node = isBound ? null : placement.NodeOf(claim.Name);
+            if (!isBound && node is null && !plan.NodeSelector.IsEmpty)
+            {
+                throw new RefusalException($"the claim {claim.Name} needs a ready node with the labels {plan.NodeSelector}");
+            }
             await CopyAsync(plan.Source, new ClaimData(client, space, claim.Name, cancellation), node);
         }
     }
@@ -73,21 +89,45 @@ internal sealed class ClaimFiller(KubernetesClient client, string space, Cancell
         if (isSmaller || hasOtherClass) Console.Error.WriteLine($"Warning: the claim {present.Name} exists, and keeps its size and class");
     }
 
-    /// <summary>Returns null if any node will do.</summary>
-    private async Task<string?> ChooseNodeAsync(ClaimPlan plan)
-    {
-        string[] bound = [.. (await _reader.ListAsync<PersistentVolumeClaim>())
-            .Where(claim => plan.Companions.Contains(claim.Name))
-            .Select(claim => claim.Spec.VolumeName)];
-        string? taken = (await _reader.ListAsync<PersistentVolume>())
-            .Where(volume => bound.Contains(volume.Name) && LocalStorage.Owns(volume))
-            .Select(LocalStorage.NodeOf)
-            .FirstOrDefault();
-        if (taken is not null || plan.NodeSelector.IsEmpty) return taken;
+    private static string DescribeFirstCopy(ClaimPlan plan) => plan.Source is null
+        ? $"has no files on this machine, so the claim {plan.Claim.Name} starts empty"
+        : $"is copied once into the claim {plan.Claim.Name}. Later changes on this machine do not arrive";
 
-        Node[] selected = await _reader.ListAsync<Node>(plan.NodeSelector.ToString());
-        return selected.FirstOrDefault(node => NodeFit.Obstacle(node, []) is null)?.Name
-            ?? throw new RefusalException($"the claim {plan.Claim.Name} needs a ready node with the labels {plan.NodeSelector}");
+    /// <summary>Returns null if the claim has got the files that the path has now, or if the path has none.</summary>
+    private static string? CompareCopy(ClaimPlan plan, HiveObject present, ComposeInput input)
+    {
+        if (plan.Source is null) return null;
+        string? copied = present.Metadata.Annotations.Get(ComposeNames.CopiedAnnotation), digest = DigestOf(plan, input.Files);
+        if (copied is not null && copied == digest) return null;
+
+        string verb = copied is null || digest is null ? "may differ" : "differs";
+        string deletion = ShellCommand.Cite($"hive delete -n {input.Namespace} pvc {present.Name}");
+        return $"{verb} from what was copied into the claim {present.Name}, and does not arrive. "
+            + "If the service only reads it, add :ro. To keep the claim without this warning, choose volume under x-hive's mounts. "
+            + $"To replace the claim's files, delete the project, run {deletion}, and apply again";
+    }
+
+    /// <summary>Returns null if the claim is compared with no path, or if the user may not read that path.</summary>
+    private static string? DigestOf(ClaimPlan plan, IProjectFiles files)
+    {
+        try
+        {
+            return plan.ComparedPath is null ? null : files.DigestOf(plan.ComparedPath);
+        }
+        catch (UserFileException)
+        {
+            // A container under Docker may have written files that only root can read. Only a copy needs them.
+            return null;
+        }
+    }
+
+    private static Manifest Annotated(Manifest claim, string key, string? value)
+    {
+        if (value is null) return claim;
+        var document = (JsonObject)claim.Document.DeepClone();
+        JsonNode annotations = document["metadata"]!["annotations"] ??= new JsonObject();
+        annotations[key] = value;
+        return claim with { Document = document };
     }
 
     private async Task CopyAsync(string source, ClaimData claim, string? node)
@@ -105,27 +145,9 @@ internal sealed class ClaimFiller(KubernetesClient client, string space, Cancell
         }
     }
 
-    /// <summary>After a failure the archive has no end, so the node keeps nothing of it.</summary>
     private void Pack(string source, PipeWriter pipe)
     {
         using Stream archive = pipe.AsStream();
-        try
-        {
-            string resolved = LocalProjectFiles.Resolve(source);
-            if (Directory.Exists(resolved)) VolumeArchive.Pack(resolved, archive, cancellation);
-            else PackFile(resolved, Path.GetFileName(source), archive);
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            throw new RefusalException($"cannot copy {source}: {failure.Message}");
-        }
-    }
-
-    private static void PackFile(string path, string name, Stream archive)
-    {
-        var tar = new TarWriter(archive, leaveOpen: true);
-        tar.WriteEntry(path, name);
-        // This writes the end of the archive, so it must not run after a failure.
-        tar.Dispose();
+        PathArchive.Pack(source, archive, cancellation);
     }
 }

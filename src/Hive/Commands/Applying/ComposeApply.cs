@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Hive.Commands.Waiting;
 using Hive.Compose;
 using Hive.Context;
@@ -9,16 +10,20 @@ namespace Hive.Commands.Applying;
 /// <summary>Does for a Compose project what <c>docker compose up</c> does: builds, makes volumes, and starts services in order.</summary>
 internal sealed class ComposeApply
 {
+    private const int SaltBytes = 32;
+
     private readonly CommandContext _context;
     private readonly ComposeInput _input;
     private readonly HashSet<string> _applied = [];
+    private readonly PushedImage[]? _records;
     private LiveProject _live;
     private HiveObject[] _orphans;
     private Translation _translation;
 
-    private ComposeApply(CommandContext context, ComposeInput input, LiveProject live, Translation translation, bool removesOrphans)
+    private ComposeApply(
+        CommandContext context, ComposeInput input, LiveProject live, Translation translation, PushedImage[]? records, bool removesOrphans)
     {
-        (_context, _input, _live, _translation) = (context, input, live, translation);
+        (_context, _input, _live, _translation, _records) = (context, input, live, translation, records);
         _orphans = live.Orphans(removesOrphans);
         live.CheckOwnership(translation);
         live.CheckWriters(translation, _orphans);
@@ -39,9 +44,11 @@ internal sealed class ComposeApply
             await Console.Error.WriteLineAsync("Warning: you may not list pushedimages, so a push under the same tag needs `hive restart`");
         }
         input.Images = ImageFacts.Gather(written, live, records);
+        input.Secrets = new KnownSecrets([.. live.Secrets], RandomNumberGenerator.GetBytes(SaltBytes));
         Translation translation = input.Translate();
         await new ClaimFiller(context.Client, input.Namespace, cancellation).CheckAsync(translation.Claims, live);
-        return new(context, input, live, translation, removesOrphans);
+        ClaimFiller.MentionCopies(translation.Claims, live, input);
+        return new(context, input, live, translation, records, removesOrphans);
     }
 
     /// <summary>Names what an apply does besides writing the objects.</summary>
@@ -51,6 +58,10 @@ internal sealed class ComposeApply
         foreach (ClaimPlan plan in translation.Claims.Where(plan => plan.Source is not null))
         {
             yield return $"copy {plan.Source} into the claim {plan.Claim.Name}";
+        }
+        foreach (FileImage files in translation.Services.SelectMany(service => service.Files).Distinct())
+        {
+            yield return $"push {files.Source} as the image {files.Image}";
         }
         if (translation.Services.Any(service => service.Needs.Count > 0)) yield return "start the services in the order of depends_on";
     }
@@ -65,15 +76,21 @@ internal sealed class ComposeApply
 
     /// <summary>Makes all changes on a copy of the cluster.</summary>
     /// <param name="applied">Gets the changes.</param>
-    public async Task<int> RehearseAsync(CommandContext branch, List<AppliedObject> applied, CancellationToken cancellation)
+    public async Task<int> RehearseAsync(CommandContext branch, List<AppliedObject> applied, CancellationToken cancellation) =>
+        await RehearseAsync(branch, applied, await PlaceClaimsAsync(cancellation), showsWarnings: true, cancellation);
+
+    private async Task<int> RehearseAsync(
+        CommandContext branch, List<AppliedObject> applied, ClaimPlacement placement, bool showsWarnings, CancellationToken cancellation)
     {
         foreach (HiveObject value in _translation.Services.SelectMany(_live.Replaced).Concat(_orphans))
         {
             await LiveProject.DeleteAsync(branch.Client, value, waits: false, cancellation);
             applied.Add(new AppliedObject(ObjectReader.TitleOf(value), value.Namespace, IsNew: false, []) { IsDeleted = true });
         }
-        var applier = new ManifestApplier(branch, null, TextWriter.Null) { Applied = applied };
-        return await applier.ApplyAsync([.. _translation.Objects.Where(_live.NeedsWrite)], cancellation);
+        var applier = new ManifestApplier(branch, null, TextWriter.Null) { Applied = applied, ShowsWarnings = showsWarnings };
+        IEnumerable<Manifest> claims = _translation.Claims.Select(plan => ClaimFiller.Placed(plan, placement));
+        Manifest[] objects = [_translation.Namespace, .. claims, .. _translation.Services.SelectMany(service => service.Objects)];
+        return await applier.ApplyAsync([.. objects.Where(_live.NeedsWrite)], cancellation);
     }
 
     /// <summary>Prints what an apply would write and delete.</summary>
@@ -89,15 +106,24 @@ internal sealed class ComposeApply
         return await applier.ApplyAsync([.. _translation.Objects.Where(_live.NeedsWrite)], cancellation);
     }
 
-    public async Task<int> RunAsync(bool builds, WaitOptions wait, CancellationToken cancellation)
+    public async Task<int> RunAsync(bool builds, bool pulls, WaitOptions wait, CancellationToken cancellation)
     {
         if (!await IsAcceptedAsync(cancellation)) throw new RefusalException("nothing was changed");
+        var applier = new ManifestApplier(_context, null, Console.Out);
         if (builds && BuildsOf(_translation) is [_, ..] wanted)
         {
             _input.Images.Built = await ImageBuilder.BuildAndPushAsync(_context, wanted, cancellation);
-            _translation = _input.Translate();
         }
-        var applier = new ManifestApplier(_context, null, Console.Out);
+        await PushFilesAsync(cancellation);
+
+        // The pods that pull the images need the namespace.
+        Manifest[] space = _live.NeedsWrite(_translation.Namespace) ? [_translation.Namespace] : [];
+        if (await applier.ApplyAsync(space, cancellation) != 0) return CommandContext.Failed;
+        await new ImagePulls(_context, _input, wait, cancellation).RunAsync(_translation.Services, _live, pulls);
+        _translation = _input.Translate();
+        await RefuseStrandingAsync(cancellation);
+        if (await applier.ApplyAsync(KeptDigests.Describe(_input, _translation), cancellation) != 0) return CommandContext.Failed;
+
         var search = new ImageVolumeSearch(_context, wait, cancellation);
         PassResult result = await WriteAsync(applier, search, wait, cancellation);
         // The search looks at each service only once, so this ends.
@@ -115,9 +141,11 @@ internal sealed class ComposeApply
     private async Task<PassResult> WriteAsync(
         ManifestApplier applier, ImageVolumeSearch search, WaitOptions wait, CancellationToken cancellation)
     {
-        Manifest[] storage = [_translation.Namespace, .. _translation.Claims.Select(ClaimFiller.Held)];
-        if (await applier.ApplyAsync([.. storage.Where(_live.NeedsWrite)], cancellation) != 0) return PassResult.Refused;
-        await new ClaimFiller(_context.Client, _input.Namespace, cancellation).FillAsync(_translation.Claims);
+        ClaimPlacement placement = await PlaceClaimsAsync(cancellation);
+        IEnumerable<ClaimPlan> missing = _translation.Claims.Where(plan => _live.NeedsWrite(plan.Claim));
+        Manifest[] claims = [.. missing.Select(plan => ClaimFiller.Held(plan, placement, _input.Files))];
+        if (await applier.ApplyAsync(claims, cancellation) != 0) return PassResult.Refused;
+        await new ClaimFiller(_context.Client, _input.Namespace, cancellation).FillAsync(_translation.Claims, placement);
         await ComposeRemoval.DeleteAsync(_context, _orphans, cancellation);
 
         // A service that starts early must already get the lasting addresses of the later ones.
@@ -136,6 +164,29 @@ internal sealed class ComposeApply
             await ComposeRemoval.DeleteAsync(_context, [.. _live.UnusedFiles(service)], cancellation);
         }
         return await LearnImageVolumesAsync(search, _translation.Services) ? PassResult.FoundImageVolumes : PassResult.Written;
+    }
+
+    private Task<ClaimPlacement> PlaceClaimsAsync(CancellationToken cancellation) =>
+        ClaimPlacement.PlanAsync(_context.Client, _input.Namespace, _translation.Claims, _live, cancellation);
+
+    private async Task RefuseStrandingAsync(CancellationToken cancellation)
+    {
+        ClaimPlacement placement = await PlaceClaimsAsync(cancellation);
+        Task<int> RehearseQuietlyAsync(CommandContext branch) => RehearseAsync(branch, [], placement, showsWarnings: false, cancellation);
+
+        var stranded = new StrandedServices(_translation, _live, placement, _input.Namespace);
+        await stranded.RefuseAsync(_context, RehearseQuietlyAsync, cancellation);
+    }
+
+    private async Task PushFilesAsync(CancellationToken cancellation)
+    {
+        IEnumerable<FileImage> missing = _translation.Services.SelectMany(
+            service => service.Files.Where(files => !ImageFacts.IsPushed(files, _live.FindTemplate(service), _records)));
+        foreach (FileImage files in missing.Distinct())
+        {
+            if (_records is null) throw new RefusalException($"only an administrator can push {files.Source}; no service was changed");
+            await FileImages.PushAsync(_context, files, cancellation);
+        }
     }
 
     /// <summary>Leaves out what this command has applied already. A second write would run a completed service again.</summary>

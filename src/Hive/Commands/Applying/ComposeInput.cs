@@ -13,6 +13,7 @@ internal sealed class ComposeInput
     /// <exception cref="UsageException">The files have a mistake.</exception>
     public ComposeInput(ComposeRequest request, string? givenNamespace)
     {
+        Files = request.Files;
         Source = Checked(ComposeProject.Read(request, _remarks));
         Namespace = givenNamespace ?? Label;
         if (Names.Label(Namespace) is { } problem) throw new UsageException($"\"{Namespace}\" cannot be a namespace: {problem}");
@@ -22,13 +23,17 @@ internal sealed class ComposeInput
 
     public string Namespace { get; }
 
+    public IProjectFiles Files { get; }
+
     public KnownImages Images { get; set; } = new();
+
+    public KnownSecrets Secrets { get; set; } = KnownSecrets.None;
 
     /// <summary>The value of the project's label on its objects.</summary>
     public string Label => ComposeNames.Of(Source.Name);
 
     /// <exception cref="UsageException">A remark stops the project.</exception>
-    public Translation Translate() => Checked(Translator.Translate(Source, Namespace, Images, _remarks));
+    public Translation Translate() => Checked(Translator.Translate(Source, Namespace, Images, Secrets, _remarks));
 
     private T Checked<T>(T? result) where T : class
     {

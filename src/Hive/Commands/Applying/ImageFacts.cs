@@ -29,6 +29,8 @@ internal static class ImageFacts
     {
         var built = new Dictionary<string, string>();
         var known = new KnownImages { Built = built };
+        Dictionary<string, string> kept = KeptDigests.Read(live.Digests);
+        if (records is null) known.KeptCopies.UnionWith(live.MountedClaims);
         foreach (ServicePlan service in written.Services)
         {
             PodTemplateSpec? running = live.FindTemplate(service);
@@ -40,11 +42,31 @@ internal static class ImageFacts
             string? pushed = record is null ? notes.Get(ComposeNames.PushedVersionAnnotation) : DigestsOf(record);
             if (pushed is not null) known.Pushed[service.Name] = pushed;
 
+            bool hasTag = service.Pull is not null && running is not null;
+            if (hasTag) NoteDigest(known, service, service.Pull!.Image, running!.Spec, live.FindPod(service));
+            if (service.Pull is { } pull && kept.TryGetValue(pull.Image, out string? digest)) known.Digests.TryAdd(service.Name, digest);
+
             if (service.Build is not { } build) continue;
             string? version = FindLastBuild(build, running?.Spec.Containers[0].Image, records ?? []);
             if (version is not null) built[build.Image] = version;
         }
         return known;
+    }
+
+    /// <summary>True if the nodes can get an image: it was pushed, or the service mounts it already.</summary>
+    public static bool IsPushed(FileImage files, PodTemplateSpec? running, PushedImage[]? records) => records is null
+        ? running is not null && PodSpecs.MountedImagesOf(running.Spec).Contains(files.Image)
+        : FindRecord(records, files.Image) is not null;
+
+    /// <summary>Reads the <c>imageID</c> of a container. Returns null unless the node has the image from the named repository.</summary>
+    public static string? DigestIn(string imageId, string image)
+    {
+        static string? RepositoryOf(string name) =>
+            ImageReference.TryParse(name, out ImageReference written) && ImageReference.TryParse(written.FullName, out ImageReference full)
+                ? full.Repository
+                : null;
+
+        return imageId.Split('@') is [_, var digest] && RepositoryOf(imageId) == RepositoryOf(image) ? digest : null;
     }
 
     /// <summary>Finds the built version that runs, or else the newest one. Returns null if the plain name was pushed after it.</summary>
@@ -56,6 +78,20 @@ internal static class ImageFacts
         if (version is null) return null;
         bool isReplaced = SecondsOf(FindRecord(records, build.Image)) > SecondsOf(FindRecord(records, version));
         return isReplaced ? null : version;
+    }
+
+    /// <summary>A service keeps its digest while the file names the same tag. One of an earlier release gets that of its pod.</summary>
+    private static void NoteDigest(KnownImages known, ServicePlan service, string image, PodSpec running, Pod? pod)
+    {
+        string[] present = running.Containers[0].Image.Split('@');
+        if (present[0] != image) return;
+        if (present is [_, var digest]) known.Digests[service.Name] = digest;
+        // A changed Job would run again.
+        else if (service.Workload.Kind == nameof(Job)) known.Digests[service.Name] = null;
+        else if (pod?.Spec.Containers[0].Image == image)
+        {
+            known.Digests[service.Name] = DigestIn(pod.Status.ContainerStatuses[0].ImageID, image);
+        }
     }
 
     private static PushedImage? FindRecord(PushedImage[] records, string image)

@@ -13,6 +13,17 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
 {
     public IEnumerable<PersistentVolumeClaim> Claims => objects.OfType<PersistentVolumeClaim>().Where(IsOwn);
 
+    /// <summary>Also has the claims that the user has made.</summary>
+    public IEnumerable<PersistentVolumeClaim> AllClaims => objects.OfType<PersistentVolumeClaim>();
+
+    public IEnumerable<Secret> Secrets => OfServices.OfType<Secret>();
+
+    /// <summary>The map of <see cref="KeptDigests"/>. Null if there is none.</summary>
+    public ConfigMap? Digests => objects.OfType<ConfigMap>().FirstOrDefault(map => IsOwn(map) && map.Name == KeptDigests.NameOf(input));
+
+    public IEnumerable<string> MountedClaims =>
+        OfServices.Select(ObjectReader.TemplateOf).OfType<PodTemplateSpec>().SelectMany(template => ClaimsOf(template.Spec));
+
     /// <summary>The objects that an apply has made for services. Claims are not among them, so no claim is ever deleted.</summary>
     private IEnumerable<HiveObject> OfServices => objects.Where(one => IsOwn(one) && ServiceOf(one) is not null
         && one is not (PersistentVolumeClaim or ReplicaSet or Pod)
@@ -23,6 +34,7 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
         // The editor of a namespace may have no right to read the namespace itself.
         ApiAnswer space = await client.GetAsync($"/api/v1/namespaces/{input.Namespace}", cancellation);
         if (space.Code == 404) return new(input, hasNamespace: false, []);
+        if (space.Code != 403) RefusalException.Demand(space);
         var reader = new ObjectReader(client, input.Namespace, cancellation);
         return new(input, hasNamespace: true,
         [
@@ -44,6 +56,18 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
 
     public PodTemplateSpec? FindTemplate(ServicePlan service) =>
         OfService(service).Select(ObjectReader.TemplateOf).OfType<PodTemplateSpec>().FirstOrDefault();
+
+    public PersistentVolumeClaim? FindClaim(string name) => AllClaims.FirstOrDefault(claim => claim.Name == name);
+
+    /// <summary>Finds the service's newest pod that has got its image. Returns null if there is none.</summary>
+    public Pod? FindPod(ServicePlan service) => objects.OfType<Pod>()
+        .Where(pod => IsOwn(pod) && ServiceOf(pod) == ComposeNames.Of(service.Name))
+        .Where(pod => pod.Status.ContainerStatuses is [{ ImageID.Length: > 0 }, ..])
+        .MaxBy(pod => pod.Metadata.CreationTimestamp?.UnixSeconds);
+
+    /// <summary>Finds the node of a running pod with the claim. Returns null if there is none.</summary>
+    public string? FindNodeOfUser(PersistentVolumeClaim claim) => objects.OfType<Pod>()
+        .FirstOrDefault(pod => pod.Status.Phase == PodPhase.Running && ClaimsOf(pod.Spec).Contains(claim.Name))?.Spec.NodeName;
 
     /// <summary>An existing namespace or claim is never written again.</summary>
     public bool NeedsWrite(Manifest manifest) => manifest.Kind switch
@@ -157,7 +181,7 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
         string workload = ObjectReader.TitleOf(OfService(service).First(one => ObjectReader.TemplateOf(one) is not null));
         string deletion = ShellCommand.Cite($"hive delete {workload} -n {input.Namespace}");
         string state = $"{service.Name} writes {path} to the claim {claim}";
-        if (next.Secret is not null)
+        if (next.Secret is not null || next.Image is not null)
         {
             throw new RefusalException($"{state}, and would get read-only files there. "
                 + $"To keep the claim, add x-hive: {{mounts: {{{path}: volume}}}}. To use the files, first run {deletion}");
@@ -168,7 +192,7 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
             + $"To keep the data, mount a volume with {{name: {claim}, external: true}}. To start without it, first run {deletion}");
     }
 
-    private bool HasClaim(string name) => objects.OfType<PersistentVolumeClaim>().Any(claim => claim.Name == name);
+    private bool HasClaim(string name) => FindClaim(name) is not null;
 
     private static string? ServiceOf(HiveObject value) => value.Metadata.Labels.Get(ComposeNames.ServiceLabel);
 

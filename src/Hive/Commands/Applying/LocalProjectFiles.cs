@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Hive.Compose;
 using Hive.Platform;
 
@@ -6,6 +8,12 @@ namespace Hive.Commands.Applying;
 /// <summary>Gives the translation of a Compose file the files of this machine.</summary>
 internal sealed class LocalProjectFiles : IProjectFiles
 {
+    /// <summary>A file may be a pipe, which can be read only once.</summary>
+    private readonly Dictionary<string, UserText> _texts = [];
+
+    /// <summary>All translations of one command must name the same content.</summary>
+    private readonly Dictionary<string, string> _digests = [];
+
     public PathKind KindOf(string path) => HostCalls.TypeOf(path) switch
     {
         UnixFileType.None => Missing(path),
@@ -14,7 +22,9 @@ internal sealed class LocalProjectFiles : IProjectFiles
         _ => PathKind.Special,
     };
 
-    public UserText ReadText(string path) => UserFile.Read(path);
+    public UserText ReadText(string path) => _texts.TryGetValue(path, out UserText known) ? known : _texts[path] = UserFile.Read(path);
+
+    public string DigestOf(string path) => _digests.TryGetValue(path, out string? known) ? known : _digests[path] = Hash(path);
 
     public byte[] ReadBytes(string path) => UserFile.ReadBytes(path);
 
@@ -40,6 +50,25 @@ internal sealed class LocalProjectFiles : IProjectFiles
         {
             return PathKind.Missing;
         }
+    }
+
+    private string Hash(string path)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        foreach (ProjectFile file in List(path).OrderBy(file => file.Path, StringComparer.Ordinal))
+        {
+            // The rights to write depend on the umask of the checkout.
+            UnixFileMode mode = file.Mode & ~(UnixFileMode.GroupWrite | UnixFileMode.OtherWrite);
+            string content = file.IsRegular ? HashContent(file.Path) : new FileInfo(file.Path).LinkTarget ?? "";
+            hash.AppendData(Encoding.UTF8.GetBytes($"{Path.GetRelativePath(path, file.Path)}\0{(int)mode}\0{content}\0"));
+        }
+        return Convert.ToHexStringLower(hash.GetHashAndReset());
+    }
+
+    private static string HashContent(string file)
+    {
+        using FileStream content = UserFile.Open(file);
+        return Convert.ToHexStringLower(SHA256.HashData(content));
     }
 
     private static ProjectFile Describe(string path)

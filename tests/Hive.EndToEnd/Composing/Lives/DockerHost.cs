@@ -52,8 +52,12 @@ internal sealed class DockerHost(Machine machine, string compose, SiteProject pr
     /// <summary>A new container usually gets the address of the old one. A judge must not depend on that.</summary>
     private Task ReloadNginxAsync() => RunAsync("docker restart --time 0 site-web-1");
 
-    private Task UntilEngineAnswersAsync() =>
-        Poll.UntilAsync(async () => (await machine.RunAsync("docker ps")).ExitCode == 0, "dockerd answers");
+    /// <summary>dockerd opens its socket early, and answers a call there when it has started.</summary>
+    private async Task UntilEngineAnswersAsync()
+    {
+        await Poll.UntilAsync(() => File.Exists($"{machine.Root}/run/docker.sock"), "dockerd listens");
+        (await machine.RunAsync("docker ps")).Must();
+    }
 
     private async Task RunAsync(string command) => (await machine.RunAsync($"cd {project.Folder}; {command}")).Must();
 }

@@ -190,11 +190,12 @@ internal sealed class LivesRun : TestBed
         string settings = Path.Combine(_home.FullName, "registry.yml");
         await File.WriteAllTextAsync(settings, $$"""
             version: 0.1
-            log: {level: fatal, accesslog: {disabled: true} }
+            log: {level: error, accesslog: {disabled: true} }
             storage: {filesystem: {rootdirectory: {{_home.FullName}}/registry} }
             http: {addr: "{{Registry}}"}
             """);
-        _registry = Tool.Start("nsenter", [$"--net={_rack.Site.Place(Site.Client)}", "docker-registry", "serve", settings]);
+        string serve = $"exec docker-registry serve '{settings}' >'{_context.Logs}/registry.log' 2>&1";
+        _registry = Tool.Start("nsenter", [$"--net={_rack.Site.Place(Site.Client)}", "sh", "-c", serve]);
         await Poll.UntilAsync(async () => (await Visitor.AskAsync($"http://{Registry}/v2/")).Ok, "the registry answers");
     }
 

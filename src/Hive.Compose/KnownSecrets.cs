@@ -1,0 +1,24 @@
+namespace Hive.Compose;
+
+/// <summary>
+/// Chooses the names of a project's Secrets. A name stands in the pods, which more users may read. So it
+/// must not let them test guesses of the content.
+/// </summary>
+/// <param name="Present">The Secrets that the project has. One with the same content keeps its name.</param>
+/// <param name="Salt">Random bytes that are stored nowhere.</param>
+public sealed record KnownSecrets(IReadOnlyList<Secret> Present, byte[] Salt)
+{
+    /// <summary>Without a cluster, the names follow from the content alone, so that the same files give the same manifests.</summary>
+    public static KnownSecrets None { get; } = new([], []);
+
+    internal string NameOf(string stem, Secret secret)
+    {
+        byte[] content = HiveJson.Write(secret);
+        string fresh = $"{stem}-{ComposeNames.Hash([.. Salt, .. content])}";
+        bool HasStem(Secret present) =>
+            present.Name.Length == fresh.Length && present.Name.StartsWith(stem + "-", StringComparison.Ordinal);
+        bool HasContent(Secret present) => HiveJson.Write(new Secret { Data = present.Data }).AsSpan().SequenceEqual(content);
+
+        return Present.FirstOrDefault(present => HasStem(present) && HasContent(present))?.Name ?? fresh;
+    }
+}

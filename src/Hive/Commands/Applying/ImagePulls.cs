@@ -1,0 +1,113 @@
+using Hive.Client.Kubernetes;
+using Hive.Commands.Waiting;
+using Hive.Compose;
+using Hive.Context;
+using Hive.Objects;
+using Hive.Transfer.Volumes;
+
+namespace Hive.Commands.Applying;
+
+/// <summary>
+/// Finds the digest behind a service's tag. A pod that cannot start asks a node, because only a node has
+/// the cluster's mirrors, logins and CAs. The old version serves while that node pulls.
+/// </summary>
+internal sealed class ImagePulls(CommandContext context, ComposeInput input, WaitOptions wait, CancellationToken cancellation)
+{
+    /// <summary>No image has this program, so nothing of the image runs.</summary>
+    private const string NoProgram = "/.hive/only-pull";
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    private static readonly string[] Failures = ["ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName"];
+
+    private string Pods => $"/api/v1/namespaces/{input.Namespace}/pods";
+
+    /// <summary>Notes the digests in the project's images. A failure leaves the tag, unless the user has asked for a pull.</summary>
+    /// <param name="mustPull">True for <c>--pull</c>.</param>
+    public async Task RunAsync(IEnumerable<ServicePlan> services, LiveProject live, bool mustPull)
+    {
+        bool IsRenewed(ServicePlan service) => mustPull || service.Pull!.IsAlways;
+
+        ServicePlan[] open = [.. services.Where(service => service.Pull is not null)
+            .Where(service => IsRenewed(service) || !input.Images.Digests.ContainsKey(service.Name))];
+        foreach (var alike in open.GroupBy(service => (service.Pull!.Image, IsRenewed: IsRenewed(service))))
+        {
+            (string? digest, string? problem) = await AskNodeAsync(alike.First(), live, alike.Key.IsRenewed);
+            if (problem is not null && mustPull)
+            {
+                throw new RefusalException($"{alike.Key.Image} cannot be pulled: {problem}. No service was changed");
+            }
+            if (problem is not null) await Console.Error.WriteLineAsync(TerminalText.Line($"Warning: {alike.Key.Image}: {problem}"));
+            foreach (ServicePlan service in alike.Where(_ => problem is null)) input.Images.Digests[service.Name] = digest;
+        }
+    }
+
+    private async Task<(string? Digest, string? Problem)> AskNodeAsync(ServicePlan service, LiveProject live, bool isRenewed)
+    {
+        Console.WriteLine($"pulling {service.Pull!.Image}");
+        Pod wanted = PodFor(service, live.FindPod(service)?.Spec.NodeName, isRenewed);
+        ApiAnswer created = await context.Client.CreateAsync(Pods, HiveJson.ToNode(wanted), cancellation);
+        if (!created.Ok) return (null, $"no pod may ask for its digest: {created.Message}");
+        Pod pod = VolumeObjects.Read<Pod>(created.Body!);
+        try
+        {
+            return await AwaitImageAsync(ObjectReader.PathOf(pod), service.Pull.Image);
+        }
+        finally
+        {
+            await LiveProject.DeleteAsync(context.Client, pod, waits: false, CancellationToken.None);
+        }
+    }
+
+    private async Task<(string? Digest, string? Problem)> AwaitImageAsync(string path, string image)
+    {
+        long start = TimeProvider.System.GetTimestamp();
+        while (TimeProvider.System.GetElapsedTime(start) < wait.Timeout)
+        {
+            ApiAnswer answer = await context.Client.GetAsync(path, cancellation);
+            if (answer.Code == 404) return (null, "the pod that pulls it was deleted");
+            Pod pod = answer.Ok ? VolumeObjects.Read<Pod>(answer.Body!) : new Pod();
+            if (pod.Status.ContainerStatuses is [{ ImageID.Length: > 0 } pulled]) return (ImageFacts.DigestIn(pulled.ImageID, image), null);
+            if (FindProblem(pod) is { } problem) return (null, problem);
+            await Task.Delay(Pause, cancellation);
+        }
+        return (null, "--timeout is over before a node has it");
+    }
+
+    private static string? FindProblem(Pod pod)
+    {
+        ContainerStateWaiting? waiting = pod.Status.ContainerStatuses.Select(container => container.State.Waiting).FirstOrDefault();
+        if (waiting is not null && Failures.Contains(waiting.Reason)) return waiting.Message;
+        if (pod.Status.Phase == PodPhase.Failed) return $"the node names no digest. {pod.Status.Message}".TrimEnd();
+        return pod.Status.Conditions.FirstOrDefault(condition => condition.Reason == "Unschedulable")?.Message;
+    }
+
+    /// <summary>The pod has none of the service's labels, so it gets no calls.</summary>
+    /// <param name="node">The node that will probably run the service. Null if it is unknown.</param>
+    private Pod PodFor(ServicePlan service, string? node, bool isRenewed)
+    {
+        PodSpec model = LiveProject.PodOf(service);
+        var container = new Container
+        {
+            Name = "pull",
+            Image = service.Pull!.Image,
+            ImagePullPolicy = isRenewed ? PullPolicy.Always : PullPolicy.IfNotPresent,
+            Command = [NoProgram],
+        };
+        var nearby = new PreferredSchedulingTerm
+        {
+            Weight = 100,
+            Preference = new() { MatchFields = [new() { Key = "metadata.name", Operator = "In", Values = [node ?? ""] }] },
+        };
+        var spec = new PodSpec
+        {
+            Containers = [container],
+            RestartPolicy = RestartPolicy.Never,
+            AutomountServiceAccountToken = false,
+            TerminationGracePeriodSeconds = 0,
+            ImagePullSecrets = model.ImagePullSecrets,
+            NodeSelector = model.NodeSelector,
+            Affinity = node is null ? null : new() { NodeAffinity = new() { PreferredDuringSchedulingIgnoredDuringExecution = [nearby] } },
+        };
+        return new Pod { Metadata = new() { GenerateName = "hive-pull-", Namespace = input.Namespace }, Spec = spec };
+    }
+}

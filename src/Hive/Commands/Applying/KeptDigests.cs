@@ -1,0 +1,42 @@
+using Hive.Compose;
+using Hive.Objects;
+using Hive.Objects.Yaml;
+
+namespace Hive.Commands.Applying;
+
+/// <summary>
+/// A ConfigMap with the digest behind each tag of a project. It stays when the services are deleted, as
+/// Docker's images do. Otherwise a database could return with an older or newer program than wrote its files.
+/// </summary>
+internal static class KeptDigests
+{
+    private const string Key = "images";
+
+    public static string NameOf(ComposeInput input) => $"{input.Label}-image-digests";
+
+    /// <summary>Returns the digest of each image. Each line has the form <c>IMAGE@DIGEST</c>.</summary>
+    public static Dictionary<string, string> Read(ConfigMap? map)
+    {
+        var digests = new Dictionary<string, string>();
+        foreach (string line in (map?.Data.Get(Key) ?? "").Split('\n'))
+        {
+            if (line.Split('@') is [var image, var digest]) digests[image] = digest;
+        }
+        return digests;
+    }
+
+    /// <summary>Returns the map for the project's present images. It returns none if no image has a digest.</summary>
+    public static Manifest[] Describe(ComposeInput input, Translation translation)
+    {
+        IEnumerable<string> images = translation.Services
+            .Where(service => service.Pull is not null && input.Images.Digests.GetValueOrDefault(service.Name) is not null)
+            .Select(service => $"{service.Pull!.Image}@{input.Images.Digests[service.Name]}");
+        string lines = string.Join('\n', images.Distinct().Order(StringComparer.Ordinal));
+        if (lines.Length == 0) return [];
+
+        StringMap labels = StringMap.Of((ComposeNames.ProjectLabel, input.Label));
+        var metadata = new ObjectMeta { Name = NameOf(input), Namespace = input.Namespace, Labels = labels };
+        var map = new ConfigMap { Metadata = metadata, Data = StringMap.Of((Key, lines)) };
+        return [new Manifest(HiveJson.ToNode(map), map.ApiVersion, map.Kind, map.Name, map.Namespace)];
+    }
+}
