@@ -27,6 +27,10 @@ public sealed class StandbySimulationTests
         Assert.Null(Run.Execute(new RunOptions(282292739) { Scenario = Scenario.Standby }).Broken);
 
     [Fact]
+    public void Node_with_an_image_creates_no_empty_folder_for_queens_that_call_the_volume_new() =>
+        Assert.Null(Run.Execute(new RunOptions(261977438) { Scenario = Scenario.Machines }).Broken);
+
+    [Fact]
     public void Deleted_copy_of_a_former_primary_is_found() =>
         Assert.True(MutantTable.IsNoticed(Mutant.FormerCopyIsNotKept, from: 1, limit: 30));
 }

@@ -18,6 +18,9 @@ internal sealed class StandbyGate(StandbyVolumes volumes, IClaimFolders folders,
     /// <summary>True if the volume has the class, or if this node remembers so after a restore of an older state.</summary>
     public bool Guards(PersistentVolume volume) => StandbyStorage.Owns(volume) || volumes.Guarded.Contains(LocalStorage.FolderOf(volume));
 
+    /// <summary>True if this node has an image of the volume, even if queens that went back call the volume new.</summary>
+    public bool HasImage(PersistentVolume volume) => volumes.Names.Contains(LocalStorage.FolderOf(volume));
+
     /// <summary>Returns when a pod may take hold of the volume.</summary>
     /// <exception cref="VolumeException">It may not.</exception>
     public async Task AwaitStartAsync(PersistentVolume volume, string node, CancellationToken cancellation)

@@ -84,6 +84,8 @@ internal sealed class ClaimedVolumes(IQueenLink link, IClaimFolders folders, Cla
             throw new VolumeException($"persistentvolume \"{persistent.Name}\" is on the node {node}; let the pod run there");
         }
         bool hasImage = StandbyStorage.RecordOf(persistent) is { IsStarted: true } or { Base: not null } or { IsUnconfirmed: true };
+        // An empty folder beside an image would later count as a loaded backup, and replace the data.
+        hasImage |= folders.Gate?.HasImage(persistent) == true;
         if (hasImage || !LocalStorage.MayCreateFolder(persistent, pod.Pod)) return OrderOutcome.Done;
 
         // A drone may read the original's claim only if one of its pods uses it. Otherwise nothing is paused anyway.
