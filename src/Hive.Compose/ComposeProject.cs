@@ -23,7 +23,10 @@ public sealed class ComposeProject
         Document.Remove("version");
 
         Element services = Document.Section("services");
-        InactiveServices = FindInactive(services, request.Profiles);
+        OneOff = request.OneOff;
+        Element? model = OneOff is null ? null : FindModel(services, OneOff.Service);
+        InactiveServices = FindInactive(services, request.Profiles, model?.TextsOf("profiles") ?? []);
+        if (model is not null) services.Set(OneOff!.Name, OneOff.Derive(model, Name));
         foreach (string name in InactiveServices) services.Remove(name);
         if (services.Entries.Count == 0) throw services.Mistake("there is none, or all have a profile that is off");
         foreach (Element service in services.Entries)
@@ -40,6 +43,9 @@ public sealed class ComposeProject
     public IReadOnlyList<string> Services { get; }
 
     public IReadOnlyList<string> InactiveServices { get; }
+
+    /// <inheritdoc cref="ComposeRequest.OneOff"/>
+    public OneOff? OneOff { get; }
 
     internal string Folder { get; }
 
@@ -85,9 +91,14 @@ public sealed class ComposeProject
         string.Concat(name.ToLowerInvariant().Where(letter => char.IsAsciiLetterOrDigit(letter) || letter is '_' or '-'))
             .TrimStart('_', '-');
 
-    private string[] FindInactive(Element services, IReadOnlyList<string> active)
+    private static Element FindModel(Element services, string name) => services[name]
+        ?? throw services.Mistake($"there is no {name}. There are {string.Join(", ", services.Entries.Select(one => one.Key))}");
+
+    /// <param name="implied">The profiles of a service that the user has named.</param>
+    private string[] FindInactive(Element services, IReadOnlyList<string> active, string[] implied)
     {
         if (active.Count == 0) active = LookUp("COMPOSE_PROFILES")?.Split(',', StringSplitOptions.TrimEntries) ?? [];
+        active = [.. active, .. implied];
         bool IsOff(Element service) => service.TextsOf("profiles") is [_, ..] own && !own.Intersect(active).Any();
         return active.Contains("*") ? [] : [.. services.Entries.Where(IsOff).Select(service => service.Key)];
     }

@@ -14,4 +14,7 @@ public sealed record ComposeRequest(IReadOnlyList<ComposeSource> Sources, IProje
 
     /// <summary>They replace the variable <c>COMPOSE_PROFILES</c>.</summary>
     public IReadOnlyList<string> Profiles { get; init; } = [];
+
+    /// <summary>Null unless the user runs one command, and not the project.</summary>
+    public OneOff? OneOff { get; init; }
 }

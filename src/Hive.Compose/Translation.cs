@@ -8,6 +8,17 @@ public sealed record Translation(Manifest Namespace, IReadOnlyList<ClaimPlan> Cl
 {
     public IEnumerable<Manifest> Objects =>
         [Namespace, .. Claims.Select(claim => claim.Claim), .. Services.SelectMany(service => service.Objects)];
+
+    /// <summary>Leaves out all services but one, and those that it needs directly or through others.</summary>
+    public Translation OnlyFor(string service)
+    {
+        HashSet<string> needed = [service];
+        foreach (ServicePlan plan in Services.Reverse())
+        {
+            if (needed.Contains(plan.Name)) needed.UnionWith(plan.Needs.Select(need => need.Service));
+        }
+        return this with { Services = [.. Services.Where(plan => needed.Contains(plan.Name))] };
+    }
 }
 
 /// <param name="Objects">The workload is last, so that its policy and its files exist when it starts.</param>
@@ -48,6 +59,9 @@ public sealed record Prerequisite(string Service, bool MustBeReady, bool IsRequi
 /// <param name="NodeSelector">The labels that this node must have.</param>
 public sealed record ClaimPlan(Manifest Claim, string? Source, IReadOnlyList<string> Companions, StringMap NodeSelector)
 {
+    /// <summary>Its name under the key <c>volumes</c>. Null if it has none.</summary>
+    public string? Volume { get; init; }
+
     /// <summary>True if several services need the claims of <see cref="Companions"/>.</summary>
     public bool IsInSharedGroup { get; init; }
 

@@ -48,6 +48,7 @@ internal static class HiveCommandLine
         [
             ApplyCommand.Create(),
             PlanCommand.Create(),
+            RunCommand.Create(),
             RestartCommand.Create(),
             RollbackCommands.CreateRollback(),
             ObjectCommands.CreateScale(),

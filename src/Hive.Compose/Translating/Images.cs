@@ -9,11 +9,12 @@ internal static class Images
     private static readonly (string Key, string Option)[] Lists =
         [("cache_from", "--cache-from"), ("cache_to", "--cache-to"), ("tags", "--tag"), ("ssh", "--ssh")];
 
+    /// <summary>The image of a service that names none.</summary>
+    public static string NameOfBuild(string project, string service) => $"{project}-{service}".ToLowerInvariant();
+
     public static ImageBuild? Translate(ServiceScope service)
     {
-        string image = service["image"]?.Text is { Length: > 0 } named
-            ? named
-            : $"{service.Project.Source.Name}-{service.Source.Key}".ToLowerInvariant();
+        string image = service["image"]?.Text is { Length: > 0 } named ? named : NameOfBuild(service.Project.Source.Name, service.Source.Key);
         string? built = service.Project.Images.Built.GetValueOrDefault(image);
         string policy = PullPolicy(service);
         service.Pull = MayChange(service, image, policy) ? new ImagePull(image, IsAlways: policy == "Always") : null;

@@ -13,6 +13,8 @@ internal static class Programs
         {
             WorkingDir = service["working_dir"]?.Text ?? "",
             Stdin = service["stdin_open"].IsOn(),
+            // The end of the user's input must reach the command.
+            StdinOnce = service.IsOneOff && service["stdin_open"].IsOn(),
             Tty = service["tty"].IsOn(),
         };
         AddCommand(service);

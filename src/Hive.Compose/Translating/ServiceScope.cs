@@ -36,6 +36,8 @@ internal sealed class ServiceScope(ProjectScope project, Element source)
 
     public bool IsGlobal => source["deploy"]?["mode"]?.OneOf("replicated", "global") == "global";
 
+    public bool IsOneOff => source.Key == project.Source.OneOff?.Name;
+
     public Element? this[string key] => source[key];
 
     /// <summary>Reads a key below <c>x-hive</c>.</summary>

@@ -23,6 +23,9 @@ internal sealed class Storage
     /// <summary>The <see cref="ClaimPlan.ComparedPath"/> of each claim that has one.</summary>
     private readonly Dictionary<string, string> _comparedPaths = [];
 
+    /// <summary>The <see cref="ClaimPlan.Volume"/> of each claim that has one.</summary>
+    private readonly Dictionary<string, string> _volumeNames = [];
+
     public Storage(ProjectScope project)
     {
         _project = project;
@@ -70,6 +73,7 @@ internal sealed class Storage
             var selector = StringMap.FromPairs(group.SelectMany(service => service.Pod.NodeSelector));
             yield return new ClaimPlan(_project.ManifestOf(claim, origin), source, ClaimsOf(group), selector)
             {
+                Volume = _volumeNames.GetValueOrDefault(claim.Name),
                 IsInSharedGroup = group.Count > 1,
                 ComparedPath = _comparedPaths.GetValueOrDefault(claim.Name),
             };
@@ -130,6 +134,7 @@ internal sealed class Storage
 
     private string? AddAnonymous(ServiceScope service, Mount mount)
     {
+        if (service.IsOneOff) return null;
         if (service.Replicas > 1 || service.IsGlobal)
         {
             _project.Remarks.Warn(mount.Written, $"each replica has its own {mount.Target}, which ends with its pod");
@@ -157,6 +162,7 @@ internal sealed class Storage
             throw volume.Mistake($"would share the claim {name} with {known.Origin.Key}. Rename one of them");
         }
         _claims.TryAdd(name, (NewClaim(name, volume), volume, null));
+        _volumeNames[name] = mount.Source;
         return name;
     }
 

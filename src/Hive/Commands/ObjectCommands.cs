@@ -141,10 +141,10 @@ internal static class ObjectCommands
             timestamps,
             since,
         };
+        ComposeTarget.AddTo(command);
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
-            string @namespace = context.NamespaceOf(parsed);
-            string word = parsed.GetValue(pod) ?? "";
+            (string @namespace, string word) = await ComposeTarget.ResolveAsync(context, parsed, parsed.GetValue(pod) ?? "", cancellation);
             var query = new List<string>();
             if (parsed.GetValue(container) is { } c) query.Add("container=" + Uri.EscapeDataString(c));
             if (parsed.GetValue(tail) is { } lines) query.Add("tailLines=" + lines.ToString(CultureInfo.InvariantCulture));
@@ -163,6 +163,13 @@ internal static class ObjectCommands
             return await StreamAsync(context, path, name, merged, cancellation);
         }));
         return command;
+    }
+
+    /// <summary>Prints a pod's log from its beginning until its container ends.</summary>
+    public static Task<int> FollowLogAsync(CommandContext context, Objects.Pod pod, CancellationToken cancellation)
+    {
+        var merged = new MergedLogs(context, pod.Namespace, [], false);
+        return StreamAsync(context, $"{ObjectReader.PathOf(pod)}/log?follow=true", pod.Name, merged, cancellation);
     }
 
     private static async Task<int> StreamAsync(

@@ -2,7 +2,9 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
+using Hive.Commands.Applying;
 using Hive.Commands.Waiting;
+using Hive.Configuration;
 using Hive.Context;
 using Hive.Terminal;
 
@@ -21,18 +23,35 @@ internal static class RestartCommand
             CommandContext.Namespace,
         };
         WaitOptions.AddTo(command);
+        ComposeTarget.AddTo(command);
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
             var wait = WaitOptions.Of(parsed);
             var restarted = new List<WaitTarget>();
             int code = 0;
-            foreach ((string label, string path) in await ObjectCommands.TargetsAsync(context, parsed, [], cancellation))
+            foreach ((string label, string path) in await TargetsAsync(context, parsed, cancellation))
             {
                 code = Math.Max(code, await RestartAsync(context.Client, label, path, restarted, startsCompleted: true, cancellation));
             }
             return await RolloutWait.FinishAsync(context, code, restarted, wait, cancellation);
         }));
         return command;
+    }
+
+    private static async Task<IReadOnlyList<(string Label, string Path)>> TargetsAsync(
+        CommandContext context, ParseResult parsed, CancellationToken cancellation)
+    {
+        if (ComposeTarget.Read(parsed) is not { } project) return await ObjectCommands.TargetsAsync(context, parsed, [], cancellation);
+        string[] services = parsed.GetValue(ObjectCommands.What) ?? [];
+        if (services.Length == 0) throw new UsageException($"name the services: {string.Join(", ", project.Source.Services)}");
+
+        var targets = new List<(string Label, string Path)>();
+        foreach (string service in services)
+        {
+            Objects.HiveObject workload = await ComposeTarget.FindWorkloadAsync(context, project, service, cancellation);
+            targets.Add((ObjectReader.TitleOf(workload), ObjectReader.PathOf(workload)));
+        }
+        return targets;
     }
 
     /// <summary>Tells why a rollout would not replace all pods of an object. Returns null if it would.</summary>

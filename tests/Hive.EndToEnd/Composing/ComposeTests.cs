@@ -51,6 +51,30 @@ public sealed class ComposeTests(ITestOutputHelper output) : IAsyncLifetime
         await RefuseHarmToVolumesAsync();
         await ShipUnderTheSameTagAsync();
         await KeepVolumeOfImageAsync();
+        await LoadAndRunOnceAsync();
+    }
+
+    private async Task LoadAndRunOnceAsync()
+    {
+        Write("once/compose.yaml", """
+            name: shop
+            services:
+              My_step:
+                image: store
+                command: sh -c 'echo -n + >>/old/rows; cat /old/rows'
+                environment: {WORD: sesame}
+                volumes: ["old_rows:/old:nocopy"]
+            volumes: {old_rows: }
+            """);
+        await File.WriteAllBytesAsync($"{Folder}/old.tar", TestLayers.Of(TestLayers.File("rows", "loaded")));
+        await MustAsync("volume load old_rows old.tar --compose once");
+
+        Assert.Contains("my-step: has completed", await MustAsync("apply -f once --wait --settle 3s"), StringComparison.Ordinal);
+        Assert.Equal("loaded+", (await MustAsync("logs --compose once My_step")).Trim());
+
+        ToolResult run = await RunAsync("run -f once My_step -i -- sh", input: "echo $WORD $(cat /old/rows); exit 3");
+        Assert.Equal((3, "sesame loaded+\n"), (run.ExitCode, run.Output));
+        Assert.DoesNotContain("-run-", await MustAsync("get -n shop jobs,pods,services,networkpolicies"), StringComparison.Ordinal);
     }
 
     private async Task RefuseHarmToVolumesAsync()
@@ -200,11 +224,11 @@ public sealed class ComposeTests(ITestOutputHelper output) : IAsyncLifetime
 
     private async Task<string> MustAsync(string line) => (await RunAsync(line)).Must().Output;
 
-    private async Task<ToolResult> RunAsync(string line)
+    private async Task<ToolResult> RunAsync(string line, string? input = null)
     {
         var variables = new Dictionary<string, string> { ["PATH"] = $"{Folder}:{Environment.GetEnvironmentVariable("PATH")}" };
         string[] words = [$"--net={_machine.Place}", Tool.Hive, "--kubeconfig", $"{_machine.Folder}/state/kubeconfig", .. line.Split(' ')];
-        ToolResult result = await Tool.RunAsync("nsenter", words, variables, folder: Folder);
+        ToolResult result = await Tool.RunAsync("nsenter", words, variables, input: input, folder: Folder);
         output.WriteLine($"$ hive {line}\n{result.All}");
         return result;
     }

@@ -43,6 +43,24 @@ public sealed class BehaviourTests
         Assert.Equal(strategy, All<Deployment>(Web(keys, rest)).Single(one => one.Name == "web").Spec.Strategy.Type);
 
     [Fact]
+    public void One_off_command_gets_the_settings_and_dependencies_of_its_service_but_no_calls()
+    {
+        const string Keys = "profiles: [tools], ports: [80:80], container_name: front, scale: 2, depends_on: [db], "
+            + "volumes: [data:/data, /cache], x-hive: {host: a.example}";
+        SampleProject sample = Web(Keys, "  db: {image: db}\n  other: {image: a}\nvolumes: {data: }");
+        sample.OneOff = new OneOff("web", ["migrate", "$(all)"], "1");
+
+        Translation translation = sample.Translate()!.OnlyFor("web-run-1");
+
+        Assert.Equal(["db", "web-run-1"], translation.Services.Select(service => service.Name));
+        Assert.Equal(["Service", "NetworkPolicy", "Job"], translation.Services[1].Objects.Select(one => one.Kind));
+        JobSpec job = Assert.Single(All<Job>(sample)).Spec;
+        Assert.Equal((1, 0), (job.Completions, job.BackoffLimit));
+        Assert.Equal(["migrate", "$$(all)"], job.Template.Spec.Containers[0].Args);
+        Assert.Equal(["data"], job.Template.Spec.Volumes.Select(volume => volume.PersistentVolumeClaim?.ClaimName).OfType<string>());
+    }
+
+    [Fact]
     public void All_refusals_come_at_once()
     {
         SampleProject sample = Web("mem_limit: lots, user: ann:staff, enviroment: {}", "  db: {image: a, network_mode: service:web}");

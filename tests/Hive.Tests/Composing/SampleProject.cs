@@ -28,6 +28,8 @@ public sealed partial class SampleProject : IProjectFiles
 
     public KnownSecrets Secrets { get; set; } = KnownSecrets.None;
 
+    public OneOff? OneOff { get; set; }
+
     public Remarks Remarks { get; } = new();
 
     public IEnumerable<string> Sources =>
@@ -40,8 +42,11 @@ public sealed partial class SampleProject : IProjectFiles
         .Select(sample => (Name: sample[0], Parts: sample[1].Split(">>>\n")))
         .ToDictionary(sample => sample.Name, sample => (sample.Parts[0], string.Concat(sample.Parts.Skip(1)).Trim()));
 
-    public ComposeProject? Read() => ComposeProject.Read(
-        new([.. Sources.Select(file => new ComposeSource(file, ReadText(file)))], this, Shell.GetValueOrDefault), Remarks);
+    public ComposeProject? Read()
+    {
+        ComposeSource[] sources = [.. Sources.Select(file => new ComposeSource(file, ReadText(file)))];
+        return ComposeProject.Read(new(sources, this, Shell.GetValueOrDefault) { OneOff = OneOff }, Remarks);
+    }
 
     public Translation? Translate() =>
         Read() is { } project ? Translator.Translate(project, "shop", Images, Secrets, Remarks) : null;

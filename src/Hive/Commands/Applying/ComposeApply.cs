@@ -122,7 +122,8 @@ internal sealed class ComposeApply
         await new ImagePulls(_context, _input, wait, cancellation).RunAsync(_translation.Services, _live, pulls);
         _translation = _input.Translate();
         await RefuseStrandingAsync(cancellation);
-        if (await applier.ApplyAsync(KeptDigests.Describe(_input, _translation), cancellation) != 0) return CommandContext.Failed;
+        Manifest[] digests = KeptDigests.Describe(_input, _translation, _live);
+        if (await applier.ApplyAsync(digests, cancellation) != 0) return CommandContext.Failed;
 
         var search = new ImageVolumeSearch(_context, wait, cancellation);
         PassResult result = await WriteAsync(applier, search, wait, cancellation);

@@ -33,7 +33,11 @@ internal sealed class ComposeInput
     public string Label => ComposeNames.Of(Source.Name);
 
     /// <exception cref="UsageException">A remark stops the project.</exception>
-    public Translation Translate() => Checked(Translator.Translate(Source, Namespace, Images, Secrets, _remarks));
+    public Translation Translate()
+    {
+        Translation whole = Checked(Translator.Translate(Source, Namespace, Images, Secrets, _remarks));
+        return Source.OneOff is { } oneOff ? whole.OnlyFor(oneOff.Name) : whole;
+    }
 
     private T Checked<T>(T? result) where T : class
     {

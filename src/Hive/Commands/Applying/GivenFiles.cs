@@ -35,7 +35,7 @@ internal sealed partial record GivenFiles(IReadOnlyList<Manifest> Objects, Compo
     }
 
     /// <summary>Reads each file once, because it may be a pipe.</summary>
-    public static GivenFiles Read(ParseResult parsed, string[] sources, bool isRecursive = false)
+    public static GivenFiles Read(ParseResult parsed, string[] sources, bool isRecursive = false, OneOff? oneOff = null)
     {
         var files = new LocalProjectFiles();
         string[] envFiles = EnvFilesOf(parsed);
@@ -59,7 +59,11 @@ internal sealed partial record GivenFiles(IReadOnlyList<Manifest> Objects, Compo
         }
         string? named = projects[sources[0]] is null ? null : sources[0];
         if (texts.Length == 1 && named is null) folders.MentionUnread(main.Name);
-        ComposeRequest request = RequestOf(texts, files, envFiles, named) with { Profiles = parsed.GetValue(Profiles) ?? [] };
+        ComposeRequest request = RequestOf(texts, files, envFiles, named) with
+        {
+            Profiles = parsed.GetValue(Profiles) ?? [],
+            OneOff = oneOff,
+        };
         return new([], new ComposeInput(request, parsed.GetValue(CommandContext.Namespace)));
     }
 

@@ -26,12 +26,16 @@ internal static class KeptDigests
     }
 
     /// <summary>Returns the map for the project's present images. It returns none if no image has a digest.</summary>
-    public static Manifest[] Describe(ComposeInput input, Translation translation)
+    public static Manifest[] Describe(ComposeInput input, Translation translation, LiveProject live)
     {
-        IEnumerable<string> images = translation.Services
-            .Where(service => service.Pull is not null && input.Images.Digests.GetValueOrDefault(service.Name) is not null)
-            .Select(service => $"{service.Pull!.Image}@{input.Images.Digests[service.Name]}");
-        string lines = string.Join('\n', images.Distinct().Order(StringComparer.Ordinal));
+        // A command that leaves out some services does not know which images are still in use.
+        bool isPartial = input.Source.OneOff is not null || input.Source.InactiveServices.Count > 0;
+        Dictionary<string, string> digests = isPartial ? Read(live.Digests) : [];
+        foreach (ServicePlan service in translation.Services.Where(service => service.Pull is not null))
+        {
+            if (input.Images.Digests.GetValueOrDefault(service.Name) is { } digest) digests[service.Pull!.Image] = digest;
+        }
+        string lines = string.Join('\n', digests.Select(one => $"{one.Key}@{one.Value}").Order(StringComparer.Ordinal));
         if (lines.Length == 0) return [];
 
         StringMap labels = StringMap.Of((ComposeNames.ProjectLabel, input.Label));

@@ -113,6 +113,8 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
         return OfService(service).Where(one => one is Secret or ConfigMap && !used.Contains(one.Name));
     }
 
+    public IEnumerable<HiveObject> OfService(string name) => OfServices.Where(one => ServiceOf(one) == ComposeNames.Of(name));
+
     public IEnumerable<HiveObject> OfActiveServices() =>
         OfServices.Where(one => input.Source.Services.Select(ComposeNames.Of).Contains(ServiceOf(one)));
 
@@ -201,6 +203,5 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
 
     private bool IsOwn(HiveObject value) => value.Metadata.Labels.Get(ComposeNames.ProjectLabel) == input.Label;
 
-    private IEnumerable<HiveObject> OfService(ServicePlan service) =>
-        OfServices.Where(one => ServiceOf(one) == ComposeNames.Of(service.Name));
+    private IEnumerable<HiveObject> OfService(ServicePlan service) => OfService(service.Name);
 }

@@ -5,6 +5,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Client.Streams;
+using Hive.Commands.Applying;
 using Hive.Context;
 using Hive.Primitives;
 
@@ -34,20 +35,27 @@ internal static class ExecCommand
             container,
             CommandContext.Namespace,
         };
+        ComposeTarget.AddTo(command);
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
-            string @namespace = context.NamespaceOf(parsed),
-                name = await ObjectCommands.PodOfAsync(context, parsed.GetValue(pod) ?? "", @namespace, cancellation);
+            (string @namespace, string word) = await ComposeTarget.ResolveAsync(context, parsed, parsed.GetValue(pod) ?? "", cancellation);
+            string name = await ObjectCommands.PodOfAsync(context, word, @namespace, cancellation);
             bool takesInput = parsed.GetValue(input), onTerminal = parsed.GetValue(terminal);
             string path = PathOf(@namespace, name, parsed.GetValue(container), parsed.GetValue(words) ?? [], takesInput, onTerminal);
             (WebSocket? socket, ApiAnswer answer) = await context.Client.OpenSocketAsync(path, Protocol, cancellation);
             if (socket is null) return CommandContext.Complain(answer, name);
-            await using var channels = new WebSocketChannels(socket, Channels, tellsEnd: true);
-            using LocalTerminal? local = onTerminal && takesInput ? LocalTerminal.TryTake() : null;
-            using IDisposable? size = onTerminal ? LocalTerminal.WatchSize(() => _ = SendSizeAsync(channels[Size], cancellation)) : null;
-            return await CarryAsync(channels, takesInput, cancellation);
+            return await ConverseAsync(socket, takesInput, onTerminal, cancellation);
         }));
         return command;
+    }
+
+    /// <summary>Connects this process's streams to an open exec or attach. Returns the exit code that the server reports.</summary>
+    public static async Task<int> ConverseAsync(WebSocket socket, bool takesInput, bool onTerminal, CancellationToken cancellation)
+    {
+        await using var channels = new WebSocketChannels(socket, Channels, tellsEnd: true);
+        using LocalTerminal? local = onTerminal && takesInput ? LocalTerminal.TryTake() : null;
+        using IDisposable? size = onTerminal ? LocalTerminal.WatchSize(() => _ = SendSizeAsync(channels[Size], cancellation)) : null;
+        return await CarryAsync(channels, takesInput, cancellation);
     }
 
     public static string PathOf(string space, string pod, string? container, string[] words, bool takesInput, bool onTerminal)

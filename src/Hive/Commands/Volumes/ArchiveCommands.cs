@@ -2,6 +2,7 @@ using System.Buffers;
 using System.CommandLine;
 using System.IO.Compression;
 using System.IO.Pipelines;
+using Hive.Commands.Applying;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Platform;
@@ -26,11 +27,15 @@ internal static class ArchiveCommands
         {
             VolumeCommands.Claim, file, CommandContext.Namespace, node, empty,
         };
+        ComposeTarget.AddTo(command);
         command.SetAction((parsed, cancellation) => VolumeCommands.RunAsync(parsed, async context =>
         {
             (string claim, string? path) = (parsed.GetValue(VolumeCommands.Claim)!, parsed.GetValue(file));
             if (parsed.GetValue(empty) == path is not null) throw new UsageException("name either an archive or --empty");
-            var data = new ClaimData(context.Client, context.NamespaceOf(parsed), claim, cancellation);
+            ComposeInput? project = ComposeTarget.Read(parsed);
+            bool isPlaced = parsed.GetValue(node) is null;
+            if (project is not null) claim = await ProjectClaim.CreateAsync(context, project, claim, isPlaced, cancellation);
+            var data = new ClaimData(context.Client, project?.Namespace ?? context.NamespaceOf(parsed), claim, cancellation);
             if (path is null) await data.LoadNothingAsync(parsed.GetValue(node));
             else Console.WriteLine($"{claim} has its data on {await LoadAsync(data, path, parsed.GetValue(node), cancellation)}");
             Console.WriteLine($"the pods of {claim} can start");

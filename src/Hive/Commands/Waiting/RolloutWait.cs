@@ -58,7 +58,7 @@ internal static class RolloutWait
         shown[state.Target] = state.Text;
     }
 
-    private static async Task ExplainAsync(RolloutSurvey survey, IReadOnlyList<RolloutState> failures)
+    public static async Task ExplainAsync(RolloutSurvey survey, IReadOnlyList<RolloutState> failures)
     {
         foreach (RolloutState state in failures) await Console.Error.WriteLineAsync($"hive: {state.Target} is not ready: {state.Text}");
         var found = new List<JsonObject>();

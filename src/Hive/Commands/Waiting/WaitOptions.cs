@@ -13,7 +13,7 @@ internal sealed record WaitOptions(bool IsWanted, TimeSpan Timeout, TimeSpan Set
         Description = "Wait until the application serves. If it does not, say why and end with 1",
     };
 
-    private static readonly Option<string> TimeoutOption = new("--timeout")
+    public static readonly Option<string> TimeoutOption = new("--timeout")
     {
         Description = "The longest time for one wait",
         DefaultValueFactory = _ => "5m",
@@ -44,6 +44,9 @@ internal sealed record WaitOptions(bool IsWanted, TimeSpan Timeout, TimeSpan Set
         if (!isWanted && !waitsAnyway && IsGiven(TimeoutOption)) throw new UsageException("--timeout needs --wait");
         return new(isWanted, Read(parsed, TimeoutOption), Read(parsed, SettleOption));
     }
+
+    /// <summary>For a command that has only <see cref="TimeoutOption"/>.</summary>
+    public static WaitOptions OnlyTimeout(ParseResult parsed) => new(IsWanted: false, Read(parsed, TimeoutOption), TimeSpan.Zero);
 
     private static TimeSpan Read(ParseResult parsed, Option<string> option)
     {
