@@ -9,7 +9,10 @@ public sealed class KnownImages
     /// <summary>For each service, the digests that were pushed last under the name of its image.</summary>
     public Dictionary<string, string> Pushed { get; } = [];
 
-    /// <summary>For each service, the digest behind its tag. It is null if a node has the image, but not from a registry.</summary>
+    /// <summary>
+    /// For each service, the digest behind its tag. With null, the service keeps the plain tag. A service that
+    /// is missing here needs a node to find its digest.
+    /// </summary>
     public Dictionary<string, string?> Digests { get; } = [];
 
     /// <summary>The claims that go on standing for large read-only paths, because the user may not push images.</summary>

@@ -10,14 +10,19 @@ public sealed record Translation(Manifest Namespace, IReadOnlyList<ClaimPlan> Cl
         [Namespace, .. Claims.Select(claim => claim.Claim), .. Services.SelectMany(service => service.Objects)];
 
     /// <summary>Leaves out all services but one, and those that it needs directly or through others.</summary>
-    public Translation OnlyFor(string service)
+    /// <param name="running">These are left out too, and no service waits for them.</param>
+    public Translation OnlyFor(string service, IReadOnlySet<string> running)
     {
         HashSet<string> needed = [service];
+        List<ServicePlan> kept = [];
         foreach (ServicePlan plan in Services.Reverse())
         {
-            if (needed.Contains(plan.Name)) needed.UnionWith(plan.Needs.Select(need => need.Service));
+            if (!needed.Contains(plan.Name)) continue;
+            Prerequisite[] open = [.. plan.Needs.Where(need => !running.Contains(need.Service))];
+            needed.UnionWith(open.Select(need => need.Service));
+            kept.Insert(0, plan with { Needs = open });
         }
-        return this with { Services = [.. Services.Where(plan => needed.Contains(plan.Name))] };
+        return this with { Services = kept };
     }
 }
 
@@ -25,9 +30,6 @@ public sealed record Translation(Manifest Namespace, IReadOnlyList<ClaimPlan> Cl
 public sealed record ServicePlan(string Name, IReadOnlyList<Manifest> Objects, IReadOnlyList<Prerequisite> Needs, ImageBuild? Build)
 {
     public Manifest Workload => Objects[^1];
-
-    /// <summary>The Service with its lasting address, which is among <see cref="Objects"/>. Null if it has none.</summary>
-    public Manifest? Address => Objects.FirstOrDefault(one => one.Name == ComposeNames.Of(Name) + ComposeNames.AddressSuffix);
 
     /// <summary>True if its pod waits until each <c>VOLUME</c> of its image has a mount.</summary>
     public bool KeepsImageVolumes { get; init; }

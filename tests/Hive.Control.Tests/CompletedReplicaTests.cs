@@ -56,6 +56,19 @@ public sealed class CompletedReplicaTests
     }
 
     [Fact]
+    public void New_version_that_ends_before_it_is_ready_leaves_the_old_one_serving()
+    {
+        Pod old = Start(replicas: 1)[0];
+        _cluster.ChangeSpec<Deployment>("default", "step", present => present.WithPods(_ => Samples.Spec("web:2")));
+        _cluster.Run(2);
+
+        End(_cluster.LivingPods.Single(pod => pod.Name != old.Name), PodPhase.Succeeded);
+
+        Assert.Equal(old.Name, Assert.Single(Settled()).Name);
+        Assert.Equal((1, 2), (Replicas, _seenPods.Count));
+    }
+
+    [Fact]
     public void Evicted_pod_is_replaced()
     {
         End(Start(replicas: 1)[0], PodPhase.Failed);

@@ -5,12 +5,17 @@ using Xunit;
 
 namespace Hive.Network.Tests;
 
-/// <summary>The Service <c>web</c> has a lasting address, and answers for the headless Service <c>php</c>.</summary>
+/// <summary>The Service <c>web</c> has the lasting address of the headless Service <c>php</c>.</summary>
 public sealed class LastingAddressTests
 {
     private static readonly Service Headless = new()
     {
-        Metadata = new() { Name = "php", Namespace = "default", Annotations = StringMap.Of((DnsAliases.Annotation, "my_php")) },
+        Metadata = new()
+        {
+            Name = "php",
+            Namespace = "default",
+            Annotations = StringMap.Of((DnsAliases.Annotation, "my_php"), (LastingAddress.Annotation, "web")),
+        },
         Spec = new() { ClusterIP = "None" },
     };
 
@@ -42,7 +47,7 @@ public sealed class LastingAddressTests
     private static Service Lasting(string space)
     {
         Service web = ServiceTableTests.Web();
-        StringMap annotations = StringMap.Of((LastingAddress.AllPortsAnnotation, "true"), (LastingAddress.AnswersForAnnotation, "php"));
+        StringMap annotations = StringMap.Of((LastingAddress.AllPortsAnnotation, "true"));
         return web with { Metadata = web.Metadata with { Namespace = space, Annotations = annotations } };
     }
 }

@@ -11,8 +11,13 @@ internal static class NameResolution
             .Order(StringComparer.Ordinal)];
         StringMap annotations = aliases.Length == 0 ? StringMap.Empty : StringMap.Of((DnsAliases.Annotation, string.Join(',', aliases)));
         if (aliases.Length > DnsAliases.Most) throw service.Source.Mistake($"has more than {DnsAliases.Most} aliases");
+        if (AddLastingAddress(service) is { } address && UsesLastingAddress(service))
+        {
+            annotations = annotations.With(LastingAddress.Annotation, address);
+            string ownNames = string.Join(',', aliases.Prepend(service.Name));
+            service.PodAnnotations = service.PodAnnotations.With(LastingAddress.OwnNamesAnnotation, ownNames);
+        }
         service.Add(service.Name, new Service { Metadata = new() { Annotations = annotations }, Spec = SpecOf(service, ports) });
-        AddLastingAddress(service, [service.Name, .. aliases]);
         service.Pod = service.Pod with
         {
             Hostname = HostnameOf(service),
@@ -25,21 +30,20 @@ internal static class NameResolution
     /// Programs such as nginx resolve a name only once. The address exists even if no name leads to it,
     /// because such a program may still have it from an earlier version.
     /// </summary>
-    private static void AddLastingAddress(ServiceScope service, string[] names)
+    /// <returns>The name of its Service, or null if the service can have none.</returns>
+    private static string? AddLastingAddress(ServiceScope service)
     {
-        if (Workloads.IsJob(service) || service["network_mode"]?.Text is "host" or "none") return;
-        StringMap annotations = StringMap.Of((LastingAddress.AllPortsAnnotation, "true"));
-
-        // Several replicas find each other by their name, which has all their addresses under Compose.
-        bool isSingle = service.Replicas <= 1 && !service.IsGlobal;
-        if (isSingle && service["deploy"]?["endpoint_mode"] is null)
-        {
-            annotations = annotations.With(LastingAddress.AnswersForAnnotation, service.Name);
-            service.PodAnnotations = service.PodAnnotations.With(LastingAddress.OwnNamesAnnotation, string.Join(',', names));
-        }
+        if (Workloads.IsJob(service) || service["network_mode"]?.Text is "host" or "none") return null;
+        string name = service.Name + ComposeNames.AddressSuffix;
+        var metadata = new ObjectMeta { Annotations = StringMap.Of((LastingAddress.AllPortsAnnotation, "true")) };
         var spec = new ServiceSpec { Selector = service.Selector, Ports = [LastingAddress.Placeholder] };
-        service.Add(service.Name + ComposeNames.AddressSuffix, new Service { Metadata = new() { Annotations = annotations }, Spec = spec });
+        service.Add(name, new Service { Metadata = metadata, Spec = spec });
+        return name;
     }
+
+    /// <summary>Several replicas find each other by their name, which has all their addresses under Compose.</summary>
+    private static bool UsesLastingAddress(ServiceScope service) =>
+        service.Replicas <= 1 && !service.IsGlobal && service["deploy"]?["endpoint_mode"] is null;
 
     /// <summary>As under Compose, the name leads to the pods themselves: to every port, and also while they are unhealthy.</summary>
     private static ServiceSpec SpecOf(ServiceScope service, ServicePorts ports)

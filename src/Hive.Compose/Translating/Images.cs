@@ -14,7 +14,9 @@ internal static class Images
 
     public static ImageBuild? Translate(ServiceScope service)
     {
-        string image = service["image"]?.Text is { Length: > 0 } named ? named : NameOfBuild(service.Project.Source.Name, service.Source.Key);
+        string image = service["image"]?.Text is { Length: > 0 } named
+            ? named
+            : NameOfBuild(service.Project.Source.Name, service.Source.Key);
         string? built = service.Project.Images.Built.GetValueOrDefault(image);
         string policy = PullPolicy(service);
         service.Pull = MayChange(service, image, policy) ? new ImagePull(image, IsAlways: policy == "Always") : null;

@@ -29,11 +29,11 @@ internal static class FileVolumes
         return (volume, new() { MountPath = mount.Target, ReadOnly = true, SubPath = isFile ? items[0].Path : "" });
     }
 
-    /// <summary>Any pod can mount an image whose name it knows, so the tag is too long to guess.</summary>
+    /// <summary>Drones of earlier releases give any pod an image whose name it knows, so the tag is too long to guess.</summary>
     public static (Volume, VolumeMount) OfLargeBind(ServiceScope service, Mount mount, string name)
     {
         IProjectFiles files = service.Project.Source.Files;
-        string image = $"localhost/{service.Project.Namespace}/{name}:{files.DigestOf(mount.Source)[..TagLength]}";
+        string image = $"{NamespacedImages.RepositoryOf(service.Project.Namespace, name)}:{files.DigestOf(mount.Source)[..TagLength]}";
         service.Files.Add(new FileImage(image, mount.Source));
         string subPath = files.KindOf(mount.Source) == PathKind.File ? Path.GetFileName(mount.Source) : "";
         var volume = new Volume { Image = new() { Reference = image, PullPolicy = "Never" } };

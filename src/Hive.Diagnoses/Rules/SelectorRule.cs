@@ -39,7 +39,7 @@ internal static class SelectorRule
         if (idle is not null)
         {
             // A step that has completed needs no callers.
-            bool mayHaveCompleted = RestartOnFailure.AppliesTo(idle.Template.Metadata) && service.Spec.ClusterIP == "None";
+            bool mayHaveCompleted = RestartOnFailure.IsStep(idle.Template) && service.Spec.ClusterIP == "None";
             if (mayHaveCompleted) return null;
             return ScaledToZero(space.Cluster.NameOf(idle.Object), idle.Object is DaemonSet) with { Fades = IsEstablished(space, service) };
         }

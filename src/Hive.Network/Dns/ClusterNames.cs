@@ -15,9 +15,6 @@ public sealed class ClusterNames
     private const string Reverse = ".in-addr.arpa", ReverseIPv6 = ".ip6.arpa";
     private readonly ImmutableDictionary<string, Service> _services;
     private readonly ILookup<string, Service> _byAlias;
-
-    /// <summary>The Services with a lasting address, by the key of the headless Service that they answer for.</summary>
-    private readonly ILookup<string, Service> _lasting;
     private readonly ILookup<string, EndpointSlice> _slices;
     private readonly ImmutableDictionary<string, string> _byAddress;
     private readonly ImmutableDictionary<string, IPAddress[]> _nodes;
@@ -34,8 +31,6 @@ public sealed class ClusterNames
         _services = services.ToImmutableDictionary(Key, StringComparer.Ordinal);
         _byAlias = _services.Values.SelectMany(DnsAliases.Of, (service, alias) => (service, alias))
             .ToLookup(one => $"{one.alias}.{one.service.Namespace}.svc", one => one.service, StringComparer.Ordinal);
-        _lasting = _services.Values.Where(service => LastingAddress.AnswersFor(service) is not null)
-            .ToLookup(service => $"{service.Namespace}/{LastingAddress.AnswersFor(service)}", StringComparer.Ordinal);
         _slices = slices.ToLookup(s => $"{s.Metadata.Namespace}/{s.Metadata.Labels.Get("kubernetes.io/service-name")}",
             StringComparer.Ordinal);
         var names = ImmutableDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
@@ -111,8 +106,9 @@ public sealed class ClusterNames
     private IEnumerable<IPAddress> TargetsOf(Service service)
     {
         if (!IsHeadless(service)) return AddressesOf(service);
-        Service? lasting = _lasting[Key(service)].MinBy(Key, StringComparer.Ordinal);
-        return lasting is null ? EndpointsOf(service).Select(e => e.Address) : AddressesOf(lasting);
+        Service? lasting = LastingAddress.Of(service) is { } name ? Get(service.Namespace, name) : null;
+        if (lasting is not null && LastingAddress.HasAllPorts(lasting)) return AddressesOf(lasting);
+        return EndpointsOf(service).Select(e => e.Address);
     }
 
     /// <summary>The addresses of the node with this name, for a name that the machine's servers do not know. Otherwise null.</summary>

@@ -76,6 +76,8 @@ internal static class RestartCommand
         return (int?)value["spec"]?["replicas"] == 0 && policy is not null;
     }
 
+    private static int AppliedReplicas(JsonObject value) => (int?)Objects.LastApplied.Read(value)?["spec"]?["replicas"] ?? 1;
+
     private static bool WaitsForUnreadyPod(JsonObject value)
     {
         JsonNode? status = value["status"];
@@ -105,7 +107,7 @@ internal static class RestartCommand
         string now = TimeProvider.System.GetUtcNow().UtcDateTime.ToString("O", CultureInfo.InvariantCulture);
         var metadata = new JsonObject { ["annotations"] = new JsonObject { [Annotation] = now } };
         var patch = new JsonObject { ["spec"] = new JsonObject { ["template"] = new JsonObject { ["metadata"] = metadata } } };
-        if (startsCompleted && MayHaveCompleted(present.Body)) patch["spec"]!["replicas"] = 1;
+        if (startsCompleted && MayHaveCompleted(present.Body)) patch["spec"]!["replicas"] = AppliedReplicas(present.Body);
         bool isConfirmed = Console.IsInputRedirected || await ConfirmOverlapAsync(client, path, patch, cancellation);
         if (!isConfirmed) return CommandContext.Failed;
         ApiAnswer answer = await client.PatchAsync(path, patch, KubernetesClient.MergePatch, cancellation);

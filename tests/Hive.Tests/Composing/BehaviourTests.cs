@@ -21,7 +21,7 @@ public sealed class BehaviourTests
         PodTemplateSpec? template = All<Deployment>(Web(keys)).SingleOrDefault()?.Spec.Template;
 
         Assert.Equal(hasAddress, address is not null);
-        Assert.Equal(ownNames is null ? null : "web", address is null ? null : LastingAddress.AnswersFor(address));
+        Assert.Equal(ownNames is null ? null : address!.Name, LastingAddress.Of(All<Service>(Web(keys)).Single(one => one.Name == "web")));
         Assert.Equal(ownNames, template?.Metadata.Annotations.Get(LastingAddress.OwnNamesAnnotation));
     }
 
@@ -50,10 +50,11 @@ public sealed class BehaviourTests
         SampleProject sample = Web(Keys, "  db: {image: db}\n  other: {image: a}\nvolumes: {data: }");
         sample.OneOff = new OneOff("web", ["migrate", "$(all)"], "1");
 
-        Translation translation = sample.Translate()!.OnlyFor("web-run-1");
+        Translation translation = sample.Translate()!.OnlyFor("web-run-1", new HashSet<string>());
 
         Assert.Equal(["db", "web-run-1"], translation.Services.Select(service => service.Name));
         Assert.Equal(["Service", "NetworkPolicy", "Job"], translation.Services[1].Objects.Select(one => one.Kind));
+        Assert.Empty(Assert.Single(translation.OnlyFor("web-run-1", new HashSet<string> { "db" }).Services).Needs);
         JobSpec job = Assert.Single(All<Job>(sample)).Spec;
         Assert.Equal((1, 0), (job.Completions, job.BackoffLimit));
         Assert.Equal(["migrate", "$$(all)"], job.Template.Spec.Containers[0].Args);
@@ -93,12 +94,17 @@ public sealed class BehaviourTests
     [Fact]
     public void Large_read_only_folder_is_an_image_whose_name_follows_its_content()
     {
-        static string? ImageWith(char letter) =>
-            Assert.Single(PodOf(Web("volumes: [./site:/www:ro]", $"--- site/photo\n{new string(letter, 200_000)}")).Volumes).Image?.Reference;
+        static string ImageWith(char letter)
+        {
+            SampleProject sample = Web("volumes: [./site:/www:ro]", $"--- site/photo\n{new string(letter, 200_000)}");
+            return Assert.Single(PodOf(sample).Volumes).Image!.Reference;
+        }
 
-        Assert.Matches("^localhost/shop/site-[0-9a-f]{8}:[0-9a-f]{32}$", ImageWith('a'));
+        Assert.Matches("^localhost/hive-files/shop/site-[0-9a-f]{8}:[0-9a-f]{32}$", ImageWith('a'));
         Assert.Equal(ImageWith('a'), ImageWith('a'));
         Assert.NotEqual(ImageWith('a'), ImageWith('b'));
+        Assert.False(NamespacedImages.IsForeign(ImageWith('a'), "shop"));
+        Assert.True(NamespacedImages.IsForeign(ImageWith('a'), "sho"));
     }
 
     [Fact]

@@ -70,4 +70,26 @@ public sealed class WaitVerdictTests
 
         Assert.Equal(stage, $"{new RolloutRules(objects).Judge(Web).Stage}");
     }
+
+    [Theory]
+    [InlineData(0, false, "Done")]
+    [InlineData(0, true, "Failed")]
+    [InlineData(1, true, "Failed")]
+    [InlineData(1, false, "Underway")]
+    public void Program_that_has_ended_with_0_is_done_unless_it_is_a_server(int replicas, bool hasPort, string stage)
+    {
+        StringMap policy = StringMap.Of((RestartOnFailure.Annotation, RestartPolicy.OnFailure));
+        ObjectMeta Metadata(string name, string owner) =>
+            new() { Name = name, Namespace = "a", Uid = name, OwnerReferences = [new() { Uid = owner }], Annotations = policy };
+        var container = new Container { Ports = hasPort ? [new() { Port = 80 }] : [] };
+        var template = new PodTemplateSpec { Spec = new() { Containers = [container] } };
+        HiveObject[] objects =
+        [
+            new Deployment { Metadata = Metadata("web", ""), Spec = new() { Replicas = replicas, Template = template } },
+            new ReplicaSet { Metadata = Metadata("set", "web") },
+            new Pod { Metadata = Metadata("pod", "set"), Status = new() { Phase = PodPhase.Succeeded } },
+        ];
+
+        Assert.Equal(stage, $"{new RolloutRules(objects).Judge(Web).Stage}");
+    }
 }

@@ -21,7 +21,7 @@ public sealed class DeploymentController : IController
             WakeOwner(change.Was<ReplicaSet>(), view, wake);
             WakeOwner(change.Is<ReplicaSet>(), view, wake);
         }),
-        new(Resources.Pods, static (in change, view, wake) => WakeRecreated(change.Was<Pod>(), view, wake)),
+        new(Resources.Pods, static (in change, view, wake) => WakeAtEndOfPod(change.Was<Pod>(), view, wake)),
         // These decide only how a rollout begins. The end of the old pod changes its ReplicaSet, which wakes the Deployment.
         Watch.ReadOnly(Resources.PersistentVolumeClaims),
         Watch.ReadOnly(Resources.PersistentVolumes),
@@ -237,7 +237,7 @@ public sealed class DeploymentController : IController
     }
 
     /// <summary>Wakes a Deployment with strategy Recreate when an old pod has ended, and any one whose pod may have completed.</summary>
-    private static void WakeRecreated(Pod? pod, IView view, IWakeList wake)
+    private static void WakeAtEndOfPod(Pod? pod, IView view, IWakeList wake)
     {
         if (pod is null || Ownership.ControllerOf(pod) is not { Kind: "ReplicaSet" } owner) return;
         if (view.Find<ReplicaSet>(pod.Namespace, owner.Name) is not { } set

@@ -8,10 +8,6 @@ namespace Hive.Control.Controllers;
 /// </summary>
 internal static class CompletedReplicas
 {
-    private const string EarlierRunAnnotation = "hive.io/earlier-run";
-
-    public static bool HoldsReplica(Pod pod) => RestartOnFailure.HasCompleted(pod) && !IsOfEarlierRun(pod);
-
     public static PodTemplateSpec WithPolicy(PodTemplateSpec template) => RestartOnFailure.AppliesTo(template.Metadata)
         ? template with { Spec = template.Spec with { RestartPolicy = RestartPolicy.OnFailure } }
         : template;
@@ -21,22 +17,26 @@ internal static class CompletedReplicas
     {
         if (rollout.Wanted == 0 || rollout.New?.Stored is not { } set) return false;
         if (!RestartOnFailure.AppliesTo(set.Value.Spec.Template.Metadata)) return false;
-        return view.OwnedBy<Pod>(set.Uid).Count(pod => HoldsReplica(pod.Value)) >= rollout.Wanted;
+
+        // A new version that ends at once must not take the old one with it.
+        if (rollout.Old.Any(old => old.AvailableAtLeast > 0)) return false;
+        return view.OwnedBy<Pod>(set.Uid).Count(pod => RestartOnFailure.HoldsReplica(pod.Value)) >= rollout.Wanted;
     }
 
-    /// <summary>Ends the run of an owner without replicas. The pods of that run stay for their logs, and those of earlier runs go.</summary>
+    /// <summary>Ends the run of an owner without replicas. Its pods stay for their logs, and those of earlier runs go.</summary>
     public static void EndRun(PlanBuilder plan, OwnedPods pods)
     {
-        Stored<Pod>[] completed = [.. pods.Finished.Where(pod => HoldsReplica(pod.Value))];
+        Stored<Pod>[] completed = [.. pods.Finished.Where(pod => RestartOnFailure.HoldsReplica(pod.Value))];
         if (completed.Length == 0) return;
         foreach (Stored<Pod> earlier in pods.Finished.Where(pod => IsOfEarlierRun(pod.Value)).ToArray()) pods.Delete(earlier);
         foreach (Stored<Pod> pod in completed)
         {
             if (!plan.HasRoomOrLooksAgain()) return;
-            ObjectMeta marked = pod.Metadata with { Annotations = pod.Metadata.Annotations.With(EarlierRunAnnotation, "true") };
+            StringMap annotations = pod.Metadata.Annotations.With(RestartOnFailure.EarlierRunAnnotation, "true");
+            ObjectMeta marked = pod.Metadata with { Annotations = annotations };
             plan.Try(() => plan.Replace(pod, pod.Value with { Metadata = marked }));
         }
     }
 
-    private static bool IsOfEarlierRun(Pod pod) => pod.Metadata.Annotations.ContainsKey(EarlierRunAnnotation);
+    private static bool IsOfEarlierRun(Pod pod) => pod.Metadata.Annotations.ContainsKey(RestartOnFailure.EarlierRunAnnotation);
 }

@@ -46,7 +46,7 @@ public abstract class ReplicaController<T> : IController where T : HiveObject
         var pods = OwnedPods.Claim(view, plan, stored, wanted.Selector);
         var standIns = StandIns.Settle(view, plan, pods, wanted.MinReadySeconds);
         int missing = wanted.Replicas - pods.Living.Count;
-        if (missing > 0) missing = Math.Max(0, missing - pods.Finished.Count(pod => CompletedReplicas.HoldsReplica(pod.Value)));
+        if (missing > 0) missing = Math.Max(0, missing - pods.Finished.Count(pod => RestartOnFailure.HoldsReplica(pod.Value)));
         if (wanted.Replicas == 0) CompletedReplicas.EndRun(plan, pods);
         PodTemplateSpec template = CompletedReplicas.WithPolicy(wanted.Template);
         if (missing > 0 && AwaitsPredecessor(view, stored.Value, wanted, pods))

@@ -21,6 +21,11 @@ internal sealed class ImageFetcher(
             return OrderOutcome.Retry(ImageReasons.InvalidName,
                 $"Failed to apply default image tag \"{name}\": couldn't parse image name \"{name}\": invalid reference format");
         }
+        if (NamespacedImages.IsForeign(name, order.Of.Namespace))
+        {
+            string problem = $"\"{name}\" has files of another namespace; apply the Compose file in this one";
+            return OrderOutcome.Retry(ImageReasons.NeverPull, problem);
+        }
         RuntimeImage? found = await runtime.FindImageAsync(name, cancellation);
         OrderOutcome? pushed = found is { IsBuiltIn: true } ? null : await recorded.EnsureAsync(order, reference, cancellation);
         if (pushed is { } outcome) return outcome;

@@ -9,8 +9,8 @@ public static class LastingAddress
     /// <summary>On a Service, with the value <c>true</c>: its cluster IP leads to the same port of its pods, for every port.</summary>
     public const string AllPortsAnnotation = "hive.io/all-ports";
 
-    /// <summary>On such a Service: the headless Service of its namespace whose names get its cluster IP.</summary>
-    public const string AnswersForAnnotation = "hive.io/answers-for";
+    /// <summary>On a headless Service: the Service of its namespace whose cluster IP its names get.</summary>
+    public const string Annotation = "hive.io/lasting-address";
 
     /// <summary>On a pod: names that lead to the pod itself, separated by commas. Programs listen on their own name.</summary>
     public const string OwnNamesAnnotation = "hive.io/own-names";
@@ -21,9 +21,8 @@ public static class LastingAddress
     public static bool HasAllPorts(Service service) =>
         service.Metadata.Annotations.Get(AllPortsAnnotation) == "true" && service.Spec.ClusterIP != "None";
 
-    /// <summary>Returns the name of the headless Service that this one answers for, or null.</summary>
-    public static string? AnswersFor(Service service) =>
-        HasAllPorts(service) ? service.Metadata.Annotations.Get(AnswersForAnnotation) : null;
+    /// <summary>Returns the name of the Service that has a headless Service's lasting address, or null.</summary>
+    public static string? Of(Service headless) => headless.Metadata.Annotations.Get(Annotation);
 
     /// <summary>Leaves out names that would break a line of <c>/etc/hosts</c>.</summary>
     public static IEnumerable<string> OwnNamesOf(Pod pod) => (pod.Metadata.Annotations.Get(OwnNamesAnnotation) ?? "")

@@ -67,8 +67,9 @@ internal static class ApplyCommand
             bool pulls = parsed.GetValue(GivenFiles.Pull);
             if (pulls && dryRun != DryRun.None) throw new UsageException("--dry-run asks no registry; leave out --pull");
             ComposeApply apply = await ComposeApply.PrepareAsync(context, project, parsed.GetValue(GivenFiles.RemoveOrphans), cancellation);
+            BuildChoice builds = parsed.GetValue(GivenFiles.NoBuild) ? BuildChoice.None : BuildChoice.All;
             return dryRun == DryRun.None
-                ? await apply.RunAsync(!parsed.GetValue(GivenFiles.NoBuild), pulls, wait, cancellation)
+                ? await apply.RunAsync(builds, pulls, wait, cancellation)
                 : await apply.PretendAsync(dryRun, cancellation);
         }
         string? space = parsed.GetValue(CommandContext.Namespace);

@@ -61,8 +61,9 @@ internal sealed class ClaimPlacement
     private static async Task<string?> ChooseAsync(
         KubernetesClient client, ObjectReader reader, ClaimPlan plan, CancellationToken cancellation)
     {
+        // A service tolerates no taint, so a plain pod stands for it.
         Node[] selected = await reader.ListAsync<Node>(plan.NodeSelector.ToString());
-        string? first = selected.FirstOrDefault(node => NodeFit.Obstacle(node, []) is null)?.Name;
+        string? first = selected.FirstOrDefault(node => NodeFit.Obstacle(node, [new Pod()]) is null)?.Name;
         if (first is null || !plan.NodeSelector.IsEmpty) return first;
         PersistentVolumeClaim claim = ClaimOf(plan);
         return await new ClaimData(client, claim.Namespace, claim.Name, cancellation).ChooseNodeAsync(claim);

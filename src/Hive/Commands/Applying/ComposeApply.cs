@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Hive.Client.Kubernetes;
 using Hive.Commands.Waiting;
 using Hive.Compose;
 using Hive.Context;
@@ -7,14 +8,20 @@ using Hive.Objects.Yaml;
 
 namespace Hive.Commands.Applying;
 
+/// <summary>Which images with the key <c>build</c> a command builds.</summary>
+internal enum BuildChoice { None, Missing, All }
+
 /// <summary>Does for a Compose project what <c>docker compose up</c> does: builds, makes volumes, and starts services in order.</summary>
 internal sealed class ComposeApply
 {
     private const int SaltBytes = 32;
 
+    /// <summary>The only release that runs Compose projects, and knows no <see cref="RestartOnFailure"/>.</summary>
+    private const string ReleaseWithoutSteps = "0.3.0";
+
     private readonly CommandContext _context;
     private readonly ComposeInput _input;
-    private readonly HashSet<string> _applied = [];
+    private readonly HashSet<string> _applied = [], _startedSteps = [];
     private readonly PushedImage[]? _records;
     private LiveProject _live;
     private HiveObject[] _orphans;
@@ -36,17 +43,19 @@ internal sealed class ComposeApply
     public static async Task<ComposeApply> PrepareAsync(
         CommandContext context, ComposeInput input, bool removesOrphans, CancellationToken cancellation)
     {
-        Translation written = input.Translate();
+        Translation written = input.TranslateAll();
         LiveProject live = await LiveProject.ReadAsync(context.Client, input, cancellation);
         PushedImage[]? records = await ImageFacts.ReadRecordsAsync(context.Client, cancellation);
         if (records is null && live.OfActiveServices().Any())
         {
             await Console.Error.WriteLineAsync("Warning: you may not list pushedimages, so a push under the same tag needs `hive restart`");
         }
-        input.Images = ImageFacts.Gather(written, live, records);
+        input.Images = ImageFacts.Gather(written, live, records, input.Source.OneOff);
+        input.Running.UnionWith(written.Services.Where(live.IsUp).Select(service => service.Name));
         input.Secrets = new KnownSecrets([.. live.Secrets], RandomNumberGenerator.GetBytes(SaltBytes));
         Translation translation = input.Translate();
         await new ClaimFiller(context.Client, input.Namespace, cancellation).CheckAsync(translation.Claims, live);
+        await MentionOldQueenAsync(context, translation, cancellation);
         ClaimFiller.MentionCopies(translation.Claims, live, input);
         return new(context, input, live, translation, records, removesOrphans);
     }
@@ -106,14 +115,11 @@ internal sealed class ComposeApply
         return await applier.ApplyAsync([.. _translation.Objects.Where(_live.NeedsWrite)], cancellation);
     }
 
-    public async Task<int> RunAsync(bool builds, bool pulls, WaitOptions wait, CancellationToken cancellation)
+    public async Task<int> RunAsync(BuildChoice builds, bool pulls, WaitOptions wait, CancellationToken cancellation)
     {
         if (!await IsAcceptedAsync(cancellation)) throw new RefusalException("nothing was changed");
         var applier = new ManifestApplier(_context, null, Console.Out);
-        if (builds && BuildsOf(_translation) is [_, ..] wanted)
-        {
-            _input.Images.Built = await ImageBuilder.BuildAndPushAsync(_context, wanted, cancellation);
-        }
+        await BuildAsync(builds, cancellation);
         await PushFilesAsync(cancellation);
 
         // The pods that pull the images need the namespace.
@@ -149,22 +155,37 @@ internal sealed class ComposeApply
         await new ClaimFiller(_context.Client, _input.Namespace, cancellation).FillAsync(_translation.Claims, placement);
         await ComposeRemoval.DeleteAsync(_context, _orphans, cancellation);
 
-        // A service that starts early must already get the lasting addresses of the later ones.
-        Manifest[] addresses = [.. _translation.Services.Select(service => service.Address).OfType<Manifest>()];
-        if (await applier.ApplyAsync(Unapplied(addresses), cancellation) != 0) return PassResult.Refused;
+        // A service that starts early must not get the address of a pod that this apply replaces later.
+        Manifest[] addresses = [.. _translation.Services.SelectMany(_live.NewLastingAddress)];
+        if (await applier.ApplyAsync(TakeUnapplied(addresses), cancellation) != 0) return PassResult.Refused;
 
         foreach (ServicePlan service in _translation.Services)
         {
             bool hasLearned = await LearnImageVolumesAsync(search, service.Needs.Select(ServiceOf));
             if (hasLearned) return PassResult.FoundImageVolumes;
+
+            // A step runs once in each apply, even if the new claim of a neighbour has changed its template.
+            bool isStep = RestartOnFailure.IsStep(LiveProject.TemplateOf(service));
+            if (isStep && !_startedSteps.Add(service.Name)) continue;
+
             await AwaitNeedsAsync(service, wait, cancellation);
             await ComposeRemoval.DeleteAsync(_context, [.. _live.Replaced(service)], cancellation);
             // The workload must not start without its network policy.
-            if (await applier.ApplyAsync(Unapplied(service.Objects.SkipLast(1)), cancellation) != 0) return PassResult.Refused;
-            if (await applier.ApplyAsync(Unapplied([service.Workload]), cancellation) != 0) return PassResult.Refused;
+            if (await applier.ApplyAsync(TakeUnapplied(service.Objects.SkipLast(1)), cancellation) != 0) return PassResult.Refused;
+            if (await applier.ApplyAsync(TakeUnapplied([service.Workload]), cancellation) != 0) return PassResult.Refused;
             await ComposeRemoval.DeleteAsync(_context, [.. _live.UnusedFiles(service)], cancellation);
         }
         return await LearnImageVolumesAsync(search, _translation.Services) ? PassResult.FoundImageVolumes : PassResult.Written;
+    }
+
+    private static async Task MentionOldQueenAsync(CommandContext context, Translation translation, CancellationToken cancellation)
+    {
+        if (!translation.Services.Select(LiveProject.TemplateOf).Any(template => RestartOnFailure.AppliesTo(template.Metadata))) return;
+        ApiAnswer answer = await context.Client.GetAsync("/version", cancellation);
+        if (HiveRelease.FromKubernetes((string?)answer.Body?["gitVersion"]).Version != ReleaseWithoutSteps) return;
+        await Console.Error.WriteLineAsync(
+            "Warning: this cluster restarts a service also after exit code 0, and gives no lasting addresses. "
+            + "Upgrade it, or add x-hive: {job: true} to each step that must run once");
     }
 
     private Task<ClaimPlacement> PlaceClaimsAsync(CancellationToken cancellation) =>
@@ -179,6 +200,17 @@ internal sealed class ComposeApply
         await stranded.RefuseAsync(_context, RehearseQuietlyAsync, cancellation);
     }
 
+    private async Task BuildAsync(BuildChoice choice, CancellationToken cancellation)
+    {
+        IReadOnlyDictionary<string, string> known = _input.Images.Built;
+        bool IsWanted(ImageBuild build) => choice == BuildChoice.All || (choice == BuildChoice.Missing && !known.ContainsKey(build.Image));
+
+        ImageBuild[] wanted = [.. BuildsOf(_translation).Where(IsWanted)];
+        if (wanted.Length == 0) return;
+        Dictionary<string, string> built = await ImageBuilder.BuildAndPushAsync(_context, wanted, cancellation);
+        _input.Images.Built = built.UnionBy(known, image => image.Key).ToDictionary();
+    }
+
     private async Task PushFilesAsync(CancellationToken cancellation)
     {
         IEnumerable<FileImage> missing = _translation.Services.SelectMany(
@@ -190,8 +222,13 @@ internal sealed class ComposeApply
         }
     }
 
-    /// <summary>Leaves out what this command has applied already. A second write would run a completed service again.</summary>
-    private Manifest[] Unapplied(IEnumerable<Manifest> manifests) => [.. manifests.Where(one => _applied.Add(one.Document.ToJsonString()))];
+    /// <summary>Returns the manifests that this command has not applied yet, and counts them as applied.</summary>
+    private Manifest[] TakeUnapplied(IEnumerable<Manifest> manifests)
+    {
+        Manifest[] unapplied = [.. manifests.Where(one => !_applied.Contains(one.Document.ToJsonString()))];
+        _applied.UnionWith(unapplied.Select(one => one.Document.ToJsonString()));
+        return unapplied;
+    }
 
     /// <summary>Returns true if one of the applied services needs a further claim.</summary>
     private async Task<bool> LearnImageVolumesAsync(ImageVolumeSearch search, IEnumerable<ServicePlan> applied)
@@ -200,6 +237,7 @@ internal sealed class ComposeApply
         foreach ((string service, string[] paths) in found)
         {
             Console.WriteLine($"{service}: adding a claim for each VOLUME of its image: {TerminalText.Line(ImageVolumeGuard.Join(paths))}");
+            _startedSteps.Remove(service);
             _input.Images.Volumes[service] = [.. _input.Images.Volumes[service].Union(paths)];
         }
         return found.Count > 0;

@@ -29,15 +29,17 @@ internal sealed class ComposeInput
 
     public KnownSecrets Secrets { get; set; } = KnownSecrets.None;
 
+    /// <summary>The services that a one-off command finds in the cluster, and leaves as they are.</summary>
+    public HashSet<string> Running { get; } = [];
+
     /// <summary>The value of the project's label on its objects.</summary>
     public string Label => ComposeNames.Of(Source.Name);
 
     /// <exception cref="UsageException">A remark stops the project.</exception>
-    public Translation Translate()
-    {
-        Translation whole = Checked(Translator.Translate(Source, Namespace, Images, Secrets, _remarks));
-        return Source.OneOff is { } oneOff ? whole.OnlyFor(oneOff.Name) : whole;
-    }
+    public Translation Translate() => Source.OneOff is { } oneOff ? TranslateAll().OnlyFor(oneOff.Name, Running) : TranslateAll();
+
+    /// <summary>Also has the services that a one-off command does not start.</summary>
+    public Translation TranslateAll() => Checked(Translator.Translate(Source, Namespace, Images, Secrets, _remarks));
 
     private T Checked<T>(T? result) where T : class
     {

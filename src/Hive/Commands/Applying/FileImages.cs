@@ -29,7 +29,7 @@ internal static class FileImages
         }
     }
 
-    /// <summary>Writes an archive as <c>docker save</c> does, and returns its path. The image names no CPU, so it suits each node.</summary>
+    /// <summary>Writes an archive as <c>docker save</c> does, and returns its path. The image suits each CPU.</summary>
     private static async Task<string> PackAsync(string source, DirectoryInfo folder, CancellationToken cancellation)
     {
         string parts = folder.CreateSubdirectory("parts").FullName, archive = Path.Combine(folder.FullName, "image.tar");

@@ -25,7 +25,7 @@ internal static class ImageFacts
     }
 
     /// <param name="written">The translation of the files alone.</param>
-    public static KnownImages Gather(Translation written, LiveProject live, PushedImage[]? records)
+    public static KnownImages Gather(Translation written, LiveProject live, PushedImage[]? records, OneOff? oneOff)
     {
         var built = new Dictionary<string, string>();
         var known = new KnownImages { Built = built };
@@ -33,17 +33,22 @@ internal static class ImageFacts
         if (records is null) known.KeptCopies.UnionWith(live.MountedClaims);
         foreach (ServicePlan service in written.Services)
         {
-            PodTemplateSpec? running = live.FindTemplate(service);
+            // A one-off command must get the version that its service runs, also after a rollback.
+            bool isOneOff = service.Name == oneOff?.Name;
+            ServicePlan model = isOneOff ? written.Services.Single(one => one.Name == oneOff!.Service) : service;
+            PodTemplateSpec? running = live.FindTemplate(model);
             StringMap notes = running?.Metadata.Annotations ?? StringMap.Empty;
-            known.Volumes[service.Name] = ImageVolumeGuard.Split(notes.Get(ComposeNames.ImageVolumesAnnotation) ?? "");
+            known.Volumes[service.Name] = isOneOff ? [] : ImageVolumeGuard.Split(notes.Get(ComposeNames.ImageVolumesAnnotation) ?? "");
 
             // Without a record, the service keeps its annotation, and so does not restart.
             PushedImage? record = FindRecord(records ?? [], LiveProject.PodOf(service).Containers[0].Image);
             string? pushed = record is null ? notes.Get(ComposeNames.PushedVersionAnnotation) : DigestsOf(record);
             if (pushed is not null) known.Pushed[service.Name] = pushed;
 
-            bool hasTag = service.Pull is not null && running is not null;
-            if (hasTag) NoteDigest(known, service, service.Pull!.Image, running!.Spec, live.FindPod(service));
+            if (running is not null && TryFindDigest(model, running.Spec, live.FindPod(model), out string? present))
+            {
+                known.Digests[service.Name] = present;
+            }
             if (service.Pull is { } pull && kept.TryGetValue(pull.Image, out string? digest)) known.Digests.TryAdd(service.Name, digest);
 
             if (service.Build is not { } build) continue;
@@ -81,17 +86,19 @@ internal static class ImageFacts
     }
 
     /// <summary>A service keeps its digest while the file names the same tag. One of an earlier release gets that of its pod.</summary>
-    private static void NoteDigest(KnownImages known, ServicePlan service, string image, PodSpec running, Pod? pod)
+    /// <param name="digest">Null if the service goes on with the plain tag.</param>
+    /// <returns>False if a node must be asked.</returns>
+    private static bool TryFindDigest(ServicePlan service, PodSpec running, Pod? pod, out string? digest)
     {
         string[] present = running.Containers[0].Image.Split('@');
-        if (present[0] != image) return;
-        if (present is [_, var digest]) known.Digests[service.Name] = digest;
-        // A changed Job would run again.
-        else if (service.Workload.Kind == nameof(Job)) known.Digests[service.Name] = null;
-        else if (pod?.Spec.Containers[0].Image == image)
-        {
-            known.Digests[service.Name] = DigestIn(pod.Status.ContainerStatuses[0].ImageID, image);
-        }
+        digest = present.ElementAtOrDefault(1);
+        if (present[0] != service.Pull?.Image) return false;
+
+        // A changed Job would run again, so it gets no digest.
+        if (digest is not null || service.Workload.Kind == nameof(Job)) return true;
+        if (pod?.Spec.Containers[0].Image != present[0]) return false;
+        digest = DigestIn(pod.Status.ContainerStatuses[0].ImageID, present[0]);
+        return true;
     }
 
     private static PushedImage? FindRecord(PushedImage[] records, string image)

@@ -37,9 +37,17 @@ internal sealed class ImagePulls(CommandContext context, ComposeInput input, Wai
                 throw new RefusalException($"{alike.Key.Image} cannot be pulled: {problem}. No service was changed");
             }
             if (problem is not null) await Console.Error.WriteLineAsync(TerminalText.Line($"Warning: {alike.Key.Image}: {problem}"));
-            foreach (ServicePlan service in alike.Where(_ => problem is null)) input.Images.Digests[service.Name] = digest;
+            if (problem is not null) continue;
+            foreach (ServicePlan service in alike.Where(one => !HasRunWith(one, digest, live))) input.Images.Digests[service.Name] = digest;
         }
     }
+
+    /// <summary>True for a Job of an earlier release that has had this image. With a recorded digest it would run again.</summary>
+    private static bool HasRunWith(ServicePlan service, string? digest, LiveProject live) =>
+        service.Workload.Kind == nameof(Job)
+        && live.FindPod(service) is { } pod
+        && pod.Spec.Containers[0].Image == service.Pull!.Image
+        && ImageFacts.DigestIn(pod.Status.ContainerStatuses[0].ImageID, service.Pull.Image) == digest;
 
     private async Task<(string? Digest, string? Problem)> AskNodeAsync(ServicePlan service, LiveProject live, bool isRenewed)
     {
@@ -86,12 +94,18 @@ internal sealed class ImagePulls(CommandContext context, ComposeInput input, Wai
     private Pod PodFor(ServicePlan service, string? node, bool isRenewed)
     {
         PodSpec model = LiveProject.PodOf(service);
+        ResourceRequirements amounts = model.Containers[0].Resources;
+        static KeyValuePair<string, Quantity> AsZero(KeyValuePair<string, Quantity> request) => new(request.Key, Quantity.FromBytes(0));
+
         var container = new Container
         {
             Name = "pull",
             Image = service.Pull!.Image,
             ImagePullPolicy = isRenewed ? PullPolicy.Always : PullPolicy.IfNotPresent,
             Command = [NoProgram],
+
+            // A quota may demand these amounts. The pod reserves none of them, so that it fits beside the old one.
+            Resources = amounts with { Requests = OrdinalMap.FromPairs(amounts.Requests.Select(AsZero)) },
         };
         var nearby = new PreferredSchedulingTerm
         {

@@ -103,6 +103,24 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
         };
     });
 
+    /// <summary>Returns the two Services that give a running service its lasting address, or none if it has one.</summary>
+    public IEnumerable<Manifest> NewLastingAddress(ServicePlan service)
+    {
+        Manifest[] services = [.. service.Objects.Where(one => one.Kind == nameof(Service))];
+        Manifest names = services.Single(one => one.Name == ComposeNames.Of(service.Name));
+        string? wanted = (string?)names.Document["metadata"]?["annotations"]?[LastingAddress.Annotation];
+        bool lacksAddress = Find(names) is Service { Spec.ClusterIP: "None" } present && LastingAddress.Of(present) is null;
+        return wanted is not null && lacksAddress ? [services.Single(one => one.Name == wanted), names] : [];
+    }
+
+    /// <summary>True unless a service is missing, or is a server that has ended.</summary>
+    public bool IsUp(ServicePlan service) => OfService(service).Any(one => one switch
+    {
+        Deployment deployment => deployment.Spec.Replicas > 0 || RestartOnFailure.IsStep(deployment.Spec.Template),
+        Job job => !job.Status.Conditions.Any(condition => condition is { Type: "Failed", Status: "True" }),
+        _ => one is DaemonSet,
+    });
+
     /// <summary>Former versions of a service's files that neither a pod nor a rollback needs.</summary>
     public IEnumerable<HiveObject> UnusedFiles(ServicePlan service)
     {
@@ -141,7 +159,7 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
         }
     }
 
-    /// <summary>Refuses to hide a service's data behind files or an empty claim. A new local file or a moved Compose file can do that.</summary>
+    /// <summary>Refuses to hide a service's data behind files or an empty claim, as a new file or a moved project would.</summary>
     public void CheckMounts(ServicePlan service)
     {
         if (FindTemplate(service)?.Spec is not { } present) return;
@@ -166,8 +184,10 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
         if (answer.Code != 404) RefusalException.Demand(answer);
     }
 
-    public static PodSpec PodOf(ServicePlan service) =>
-        HiveJson.Read<PodSpec>(HiveJson.WriteNode(service.Workload.Document["spec"]!["template"]!["spec"]!)).Value!;
+    public static PodSpec PodOf(ServicePlan service) => TemplateOf(service).Spec;
+
+    public static PodTemplateSpec TemplateOf(ServicePlan service) =>
+        HiveJson.Read<PodTemplateSpec>(HiveJson.WriteNode(service.Workload.Document["spec"]!["template"]!)).Value!;
 
     private static IEnumerable<string> ClaimsOf(PodSpec pod) =>
         pod.Volumes.Select(volume => volume.PersistentVolumeClaim?.ClaimName).OfType<string>();

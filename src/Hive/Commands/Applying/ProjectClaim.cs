@@ -22,7 +22,7 @@ internal static class ProjectClaim
             throw new UsageException($"no service of the project has a volume {volume} of its own. Such volumes are: {known}");
         }
         LiveProject live = await LiveProject.ReadAsync(context.Client, project, cancellation);
-        ClaimPlacement placement = await ClaimPlacement.PlanAsync(context.Client, project.Namespace, translation.Claims, live, cancellation);
+        var placement = await ClaimPlacement.PlanAsync(context.Client, project.Namespace, translation.Claims, live, cancellation);
         Manifest[] objects = [translation.Namespace, isPlaced ? ClaimFiller.Placed(plan, placement) : plan.Claim];
 
         int code = await new ManifestApplier(context, null, Console.Out).ApplyAsync([.. objects.Where(live.NeedsWrite)], cancellation);

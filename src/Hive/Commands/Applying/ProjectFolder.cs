@@ -26,7 +26,12 @@ internal sealed class ProjectFolder(LocalProjectFiles files, IReadOnlyList<strin
         {
             throw new UsageException($"{main!.Name} is a Compose file, and {manifest} has manifests. Name the files that you mean with -f");
         }
-        if (ChosenIn(folder) is [_, ..] chosen) return [.. chosen.Select(Manifests.TextOf)];
+
+        // The shell's variable must not turn a folder of manifests into some other project.
+        string[] chosen = ChosenIn(folder);
+        string inside = Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder)) + "/";
+        bool isMeant = chosen.Length > 0 && (main is not null || chosen[0].StartsWith(inside, StringComparison.Ordinal));
+        if (isMeant) return [.. chosen.Select(Manifests.TextOf)];
         if (main is null) return null;
         return Find(folder, OverrideNames) is { } second ? [main, Manifests.TextOf(second)] : [main];
     }

@@ -13,11 +13,12 @@ internal static class RunCommand
 {
     private const int IdLength = 5;
 
-    private static readonly Option<string[]> Files = new("--filename", "-f") { Description = "Compose file or its folder", Required = true };
+    private static readonly Option<string[]> Files = new("--filename", "-f") { Description = "Compose file or folder", Required = true };
     private static readonly Argument<string> Service = new("service") { Description = "The service whose image and settings it gets" };
     private static readonly Argument<string[]> Words = new("command") { Description = "The command, after --. Default: the service's own" };
     private static readonly Option<bool> Input = new("--stdin", "-i") { Description = "Pass standard input to the command" };
     private static readonly Option<bool> Terminal = new("--tty", "-t") { Description = "Use a terminal, for shells and prompts" };
+    private static readonly Option<bool> Build = new("--build") { Description = "Build the image again, and do not use the running one" };
 
     public static Command Create()
     {
@@ -29,7 +30,7 @@ internal static class RunCommand
             Input,
             Terminal,
             CommandContext.Namespace,
-            GivenFiles.NoBuild,
+            Build,
             WaitOptions.TimeoutOption,
         };
         GivenFiles.AddOptionsTo(command);
@@ -56,7 +57,8 @@ internal static class RunCommand
         ComposeApply apply = await ComposeApply.PrepareAsync(context, project, removesOrphans: false, cancellation);
         try
         {
-            int code = await apply.RunAsync(!parsed.GetValue(GivenFiles.NoBuild), pulls: false, wait, cancellation);
+            BuildChoice builds = parsed.GetValue(Build) ? BuildChoice.All : BuildChoice.Missing;
+            int code = await apply.RunAsync(builds, pulls: false, wait, cancellation);
             if (code != 0) return code;
             HiveObject job = await ComposeTarget.FindWorkloadAsync(context, project, oneOff.Name, cancellation);
             return await new OneOffPod(context, job, wait, cancellation).FollowAsync(oneOff);

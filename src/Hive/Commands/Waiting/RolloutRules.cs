@@ -48,7 +48,10 @@ internal sealed class RolloutRules(IReadOnlyList<HiveObject> objects, bool needs
         bool IsWanted(ReplicaSet set) => status.UpdatedReplicas > 0 && set.Metadata.Annotations.Get(RevisionAnnotation) == revision;
         Pod[] current = [.. sets.Where(IsWanted).SelectMany(PodsOf)];
         int wanted = deployment.Spec.Replicas ?? 1;
-        if (HasCompleted(deployment) && sets.Sum(CountRunning) == 0) return State(deployment, RolloutStage.Done, "has completed");
+        if (OfEndedProgram(deployment, sets.FirstOrDefault(set => set.Metadata.Annotations.Get(RevisionAnnotation) == revision)) is { } end)
+        {
+            return end;
+        }
         bool isFirstStart = wanted > 0 && status.Replicas == 0;
         RolloutState state = OfPods(deployment, wanted, current, old: isFirstStart ? 0 : sets.Sum(CountRunning) - current.Length);
         if (state.Stage != RolloutStage.Underway) return state;
@@ -58,8 +61,21 @@ internal sealed class RolloutRules(IReadOnlyList<HiveObject> objects, bool needs
         return stuck is null ? state : state with { Stage = RolloutStage.Hindered, Text = stuck.Message };
     }
 
-    private bool HasCompleted(Deployment deployment) =>
-        deployment.Spec.Replicas == 0 && Owned<ReplicaSet>(deployment).SelectMany(Owned<Pod>).Any(RestartOnFailure.HasCompleted);
+    /// <summary>Returns null unless the present version has ended with 0, and stays ended.</summary>
+    private RolloutState? OfEndedProgram(Deployment deployment, ReplicaSet? present)
+    {
+        bool isScaledDown = deployment.Spec.Replicas == 0;
+        Pod[] pods = present is null ? [] : [.. Owned<Pod>(present)];
+        bool hasEnded = pods.Any(isScaledDown ? RestartOnFailure.HasCompleted : RestartOnFailure.HoldsReplica);
+        if (!hasEnded) return null;
+        if (needsOnlyStart) return State(deployment, RolloutStage.Done, "has started");
+        if (RestartOnFailure.IsServer(deployment.Spec.Template.Spec))
+        {
+            const string Text = "has ended with 0, though it has ports or a health check. If it is meant to end, make it a Job";
+            return State(deployment, RolloutStage.Failed, Text);
+        }
+        return isScaledDown ? State(deployment, RolloutStage.Done, "has completed") : null;
+    }
 
     private RolloutState OfStatefulSet(StatefulSet set)
     {
@@ -101,10 +117,6 @@ internal sealed class RolloutRules(IReadOnlyList<HiveObject> objects, bool needs
         Pod[] pods = [.. objects.OfType<Pod>().Where(pod => !service.Spec.Selector.IsEmpty && HasPods(pod) && !HasEnded(pod))];
         bool needsPod = service.Spec.ClusterIP != "None" && !LastingAddress.HasAllPorts(service);
         if (needsPod && pods.Length > 0 && !pods.Any(IsReady)) return State(service, RolloutStage.Underway, "has no ready pod");
-        if (needsPod && objects.OfType<Deployment>().Where(HasPods).ToArray() is [var only] && HasCompleted(only))
-        {
-            return State(service, RolloutStage.Failed, $"the program of deployment/{only.Name} has ended, so nothing serves its ports");
-        }
         if (service.Status.LoadBalancer.Ingress is not [var first, ..]) return State(service, RolloutStage.Done, "");
         string ports = string.Join(", ", service.Spec.Ports.Select(port => port.Port).Distinct());
         return State(service, RolloutStage.Done, $"has the address {first.Ip}{first.Hostname}, port {ports}");
