@@ -15,7 +15,7 @@ public static class Engines
 
     public static string Name(Runtime runtime) => runtime.ToString().ToLowerInvariant();
 
-    /// <param name="plainRegistry">A registry that Docker may call without TLS.</param>
+    /// <param name="plainRegistry">A registry that the engine may call without TLS.</param>
     public static void Install(Machine machine, Runtime runtime, string? plainRegistry = null)
     {
         string data = Path.Combine(machine.Disk, "engine"), settings = data + ".settings";
@@ -42,6 +42,7 @@ public static class Engines
                   bin_dir = "{data}/cni/bin"
                   conf_dir = "{data}/cni/net.d"
                 """);
+            if (plainRegistry is not null) File.AppendAllText(settings, PlainMirror(plainRegistry));
             machine.Install(Machine.Engine, "containerd", "--config", settings);
         }
     }
@@ -53,6 +54,12 @@ public static class Engines
         await Poll.UntilAsync(() => runtime == Runtime.Process || File.Exists(machine.Root + socket), "the engine listens");
         (await machine.RunAsync($"{LoadImage(machine, runtime, folder)}; sync -f {machine.Disk} {machine.QueenDisk}")).Must();
     }
+
+    private static string PlainMirror(string registry) => $"""
+
+        [plugins."io.containerd.grpc.v1.cri".registry.mirrors."{registry}"]
+          endpoint = ["http://{registry}"]
+        """;
 
     private static string LoadImage(Machine machine, Runtime runtime, string folder) => runtime switch
     {

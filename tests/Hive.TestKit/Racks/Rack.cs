@@ -27,7 +27,7 @@ public sealed record RackOptions(Runtime Runtime, string Program, string Logs, p
     /// <summary>A limit of memory that the queen and the drone of each machine share.</summary>
     public int? MemberMemoryMebibytes { get; init; }
 
-    /// <summary>A registry that the first three machines' Docker may call without TLS.</summary>
+    /// <summary>A registry that the engines of the first three machines may call without TLS.</summary>
     public string? PlainRegistry { get; init; }
 }
 
