@@ -78,8 +78,12 @@ internal sealed class BtrfsImage(string home)
     public Task EnableQuotasAsync(CancellationToken cancellation) => BtrfsAsync(["quota", "enable", Root], cancellation);
 
     /// <summary>Limits the extents of a subvolume. Its snapshots do not count.</summary>
-    public Task LimitAsync(string name, long bytes, CancellationToken cancellation) =>
-        BtrfsAsync(["qgroup", "limit", $"{bytes}", PathOf(name)], cancellation);
+    public async Task LimitAsync(string name, long bytes, CancellationToken cancellation)
+    {
+        // A call on the subvolume itself counts against its old limit. Linux 6.18 refuses it if that is exceeded.
+        string id = await BtrfsAsync(["inspect-internal", "rootid", PathOf(name)], cancellation);
+        await BtrfsAsync(["qgroup", "limit", $"{bytes}", $"0/{id.Trim()}", Root], cancellation);
+    }
 
     /// <summary>The bytes that count towards a subvolume's limit, as of the last sync.</summary>
     public async Task<long> ReferencedBytesAsync(string name, CancellationToken cancellation)
