@@ -13,6 +13,7 @@ using Hive.Commands.Logins;
 using Hive.Commands.Members;
 using Hive.Commands.Moving;
 using Hive.Commands.Nodes;
+using Hive.Commands.Running;
 using Hive.Commands.Streams;
 using Hive.Commands.TimeTravel;
 using Hive.Commands.Upgrading;

@@ -10,7 +10,7 @@ namespace Hive.Network.Nftables;
 internal readonly record struct Front(IPAddress? Address, int Port, bool IsTcp = false)
 {
     /// <summary>Stands for all ports of the address that have no front of their own. Its backends have this port too.</summary>
-    public const int AnyPort = 0;
+    public const int Wildcard = 0;
 }
 
 /// <summary>
@@ -87,9 +87,9 @@ internal sealed class FlowTranslations(AddressFamily family)
             // A rule for one address and port takes precedence over a rule for all addresses of the machine, or for all ports.
             if (!wanted.ContainsKey(front) && !changed.ContainsKey(front))
             {
-                front = local.Contains(flow.To.Address) ? front with { Address = null } : front with { Port = Front.AnyPort };
+                front = local.Contains(flow.To.Address) ? front with { Address = null } : front with { Port = Front.Wildcard };
             }
-            IPEndPoint server = front.Port == Front.AnyPort ? new(flow.Server.Address, Front.AnyPort) : flow.Server;
+            IPEndPoint server = front.Port == Front.Wildcard ? new(flow.Server.Address, Front.Wildcard) : flow.Server;
             bool contradicts = changed.TryGetValue(front, out IPEndPoint[]? backends) && !backends.Contains(server);
             if (!flow.IsHalfOpen) return contradicts || (!local.Contains(flow.Server.Address) && lacksSource?.Invoke(flow) == true);
             if (contradicts) _halfOpen.TryAdd(flow, Stopwatch.GetTimestamp());

@@ -86,11 +86,11 @@ public sealed class NftServiceProxy : IServiceProxy
     private static void AddFrontsOfOtherPorts(Dictionary<Front, IPEndPoint[]> fronts, ServicePortRule rule)
     {
         if (rule.BackendsOfOtherPorts is not { } others) return;
-        IPEndPoint[] backends = [.. others.Select(backend => new IPEndPoint(backend.Address, Front.AnyPort))];
+        IPEndPoint[] backends = [.. others.Select(backend => new IPEndPoint(backend.Address, Front.Wildcard))];
         foreach (IPAddress address in rule.ClusterAddresses)
         {
-            fronts.TryAdd(new Front(address, Front.AnyPort, IsTcp: true), backends);
-            fronts.TryAdd(new Front(address, Front.AnyPort, IsTcp: false), backends);
+            fronts.TryAdd(new Front(address, Front.Wildcard, IsTcp: true), backends);
+            fronts.TryAdd(new Front(address, Front.Wildcard, IsTcp: false), backends);
         }
     }
 

@@ -6,7 +6,7 @@ using Hive.Compose;
 using Hive.Context;
 using Hive.Objects;
 
-namespace Hive.Commands.Applying;
+namespace Hive.Commands.Running;
 
 /// <summary>Connects the user to the pod of <c>hive run</c> until its command has ended.</summary>
 internal sealed class OneOffPod(CommandContext context, HiveObject job, WaitOptions wait, CancellationToken cancellation)

@@ -1,12 +1,13 @@
 using System.CommandLine;
 using System.Security.Cryptography;
+using Hive.Commands.Applying;
 using Hive.Commands.Waiting;
 using Hive.Compose;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Objects;
 
-namespace Hive.Commands.Applying;
+namespace Hive.Commands.Running;
 
 /// <summary><c>hive run -f FILE SERVICE -- COMMAND</c>: does what <c>docker compose run --rm</c> does, and returns the exit code.</summary>
 internal static class RunCommand
@@ -47,7 +48,7 @@ internal static class RunCommand
             TakesInput = parsed.GetValue(Input),
             HasTerminal = parsed.GetValue(Terminal),
         };
-        if (oneOff is { HasTerminal: true, TakesInput: false }) throw new UsageException("a terminal needs the input too; write -it");
+        if (oneOff is { HasTerminal: true, TakesInput: false }) throw new UsageException("a terminal needs the input too; add -i");
         ComposeInput project = GivenFiles.Read(parsed, parsed.GetRequiredValue(Files), oneOff: oneOff).Project
             ?? throw new UsageException("these are manifests. A Compose file has the key services");
         WaitOptions wait = WaitOptions.OnlyTimeout(parsed);

@@ -13,7 +13,7 @@ internal sealed class LivesRun : TestBed
     private const int DiskMebibytes = 1536;
 
     private static readonly string Registry = $"{Site.Address(Site.Client)}:5000";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90), VisitPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90), LongestApply = TimeSpan.FromMinutes(10);
 
     private readonly DirectoryInfo _home = Directory.CreateTempSubdirectory("lives-");
     private readonly List<IProjectHost> _hosts = [];
@@ -84,12 +84,14 @@ internal sealed class LivesRun : TestBed
     {
         Task replacing = UpAsync(change, pulls);
         List<string> failures = [];
-        while (!replacing.IsCompleted)
+        async Task<bool> VisitUntilReplacedAsync()
         {
             (bool ok, string text) = await Visitor.AskAsync(StateUrl(_hive));
             if (!ok) failures.Add(text);
-            await Task.Delay(VisitPause, _context.Cancellation);
+            return replacing.IsCompleted;
         }
+
+        await Poll.UntilAsync(VisitUntilReplacedAsync, () => "the backend is replaced", LongestApply);
         await replacing;
         Assert.True(failures.Count == 0, $"the new version has cost {failures.Count} requests: {failures.FirstOrDefault()}");
     }
