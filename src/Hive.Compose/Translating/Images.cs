@@ -52,7 +52,9 @@ internal static class Images
     private static string PullPolicy(ServiceScope service)
     {
         Element? policy = service["pull_policy"];
-        if (policy is not null && (policy.Text is "daily" or "weekly" || policy.Text.StartsWith("every_", StringComparison.Ordinal)))
+        static bool IsPeriodic(string text) => text is "daily" or "weekly" || text.StartsWith("every_", StringComparison.Ordinal);
+
+        if (policy is not null && IsPeriodic(policy.Text))
         {
             service.Remarks.Warn(policy, "each apply asks the registry, as with always");
             return "Always";

@@ -47,7 +47,12 @@ public sealed class DeploymentController : IController
             WriteStatus(plan, stored, rollout, DeploymentStatusRules.Counted(rollout, plan.Time));
             return plan.Build();
         }
-        if (CompletedReplicas.AreAll(view, rollout) && plan.Try(() => ScaleToZero(plan, stored)) is null) return plan.Build();
+        if (CompletedReplicas.AreAll(view, rollout))
+        {
+            // After a refusal, the completed pods keep their places, so nothing runs again.
+            Refusal? refused = plan.Try(() => ScaleToZero(plan, stored));
+            if (refused is null) return plan.Build();
+        }
         var before = rollout.Sets.Select(set => set.Replicas).ToList();
         bool created = false;
         int? collisions = null;

@@ -100,7 +100,8 @@ internal sealed class ClaimFiller(KubernetesClient client, string space, Cancell
         string? copied = present.Metadata.Annotations.Get(ComposeNames.CopiedAnnotation), digest = DigestOf(plan, input.Files);
         if (copied is not null && copied == digest) return null;
 
-        string verb = copied is null || digest is null ? "may differ" : "differs";
+        bool isComparable = copied is not null && digest is not null;
+        string verb = isComparable ? "differs" : "may differ";
         string deletion = ShellCommand.Cite($"hive delete -n {input.Namespace} pvc {present.Name}");
         return $"{verb} from what was copied into the claim {present.Name}, and does not arrive. "
             + "If the service only reads it, add :ro. To keep the claim without this warning, choose volume under x-hive's mounts. "

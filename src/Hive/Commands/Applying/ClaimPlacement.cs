@@ -37,7 +37,8 @@ internal sealed class ClaimPlacement
             if (placement._nodes.ContainsKey(plan.Claim.Name)) continue;
             string? node = plan.Companions.Select(placement.NodeOf).FirstOrDefault(known => known is not null);
             bool needsNode = plan.IsInSharedGroup || plan.Source is not null;
-            if (node is null && needsNode && seesVolumes) node = await ChooseAsync(client, reader, plan, cancellation);
+            bool mayChoose = needsNode && seesVolumes;
+            if (mayChoose) node ??= await ChooseAsync(client, reader, plan, cancellation);
             if (node is not null) placement._nodes[plan.Claim.Name] = node;
         }
         return placement;

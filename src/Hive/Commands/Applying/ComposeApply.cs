@@ -166,7 +166,8 @@ internal sealed class ComposeApply
 
             // A step runs once in each apply, even if the new claim of a neighbour has changed its template.
             bool isStep = RestartOnFailure.IsStep(LiveProject.TemplateOf(service));
-            if (isStep && !_startedSteps.Add(service.Name)) continue;
+            if (_startedSteps.Contains(service.Name)) continue;
+            if (isStep) _startedSteps.Add(service.Name);
 
             await AwaitNeedsAsync(service, wait, cancellation);
             await ComposeRemoval.DeleteAsync(_context, [.. _live.Replaced(service)], cancellation);

@@ -48,10 +48,8 @@ internal sealed class RolloutRules(IReadOnlyList<HiveObject> objects, bool needs
         bool IsWanted(ReplicaSet set) => status.UpdatedReplicas > 0 && set.Metadata.Annotations.Get(RevisionAnnotation) == revision;
         Pod[] current = [.. sets.Where(IsWanted).SelectMany(PodsOf)];
         int wanted = deployment.Spec.Replicas ?? 1;
-        if (OfEndedProgram(deployment, sets.FirstOrDefault(set => set.Metadata.Annotations.Get(RevisionAnnotation) == revision)) is { } end)
-        {
-            return end;
-        }
+        ReplicaSet? present = sets.FirstOrDefault(set => set.Metadata.Annotations.Get(RevisionAnnotation) == revision);
+        if (OfEndedProgram(deployment, present) is { } ended) return ended;
         bool isFirstStart = wanted > 0 && status.Replicas == 0;
         RolloutState state = OfPods(deployment, wanted, current, old: isFirstStart ? 0 : sets.Sum(CountRunning) - current.Length);
         if (state.Stage != RolloutStage.Underway) return state;
