@@ -31,6 +31,10 @@ public sealed class StandbySimulationTests
         Assert.Null(Run.Execute(new RunOptions(261977438) { Scenario = Scenario.Machines }).Broken);
 
     [Fact]
+    public void Idle_primary_that_loses_its_role_by_a_late_order_tells_the_leader() =>
+        Assert.Null(Run.Execute(new RunOptions(83950849) { Scenario = Scenario.Machines }).Broken);
+
+    [Fact]
     public void Deleted_copy_of_a_former_primary_is_found() =>
         Assert.True(MutantTable.IsNoticed(Mutant.FormerCopyIsNotKept, from: 1, limit: 30));
 }

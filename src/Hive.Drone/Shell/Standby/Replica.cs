@@ -171,6 +171,9 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
     {
         if (record.IsEnded) return !report.HasImage;
         if (record.Primary == site.Node) return false;
+
+        // A deposed leader may have sent this record. The present one must learn that a pod runs without the role.
+        if (report.IsHeld) return false;
         return record.Standby == site.Node ? report.Snapshots.Count > 0 : !report.HasImage;
     }
 
