@@ -150,8 +150,8 @@ internal static class HistoryRules
         StandbyRecord next = record.Next();
         if (HasUncountedLag(volume, group)) next = next with { HasCopy = false, LateSince = null };
 
-        // The pods must not start before a user can see that their files lack the writes of a former primary.
-        if (FindFork(volume, group) is { HasOwnCopy: true } fork) next = next with { LastFork = fork };
+        // The pods must not start before a user can see that their files lack writes that another node has.
+        if (FindFork(volume, group) is { } fork) next = next with { LastFork = fork };
         return WithMount(next, volume, group);
     }
 

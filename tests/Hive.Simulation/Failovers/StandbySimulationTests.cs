@@ -35,6 +35,10 @@ public sealed class StandbySimulationTests
         Assert.Null(Run.Execute(new RunOptions(83950849) { Scenario = Scenario.Machines }).Broken);
 
     [Fact]
+    public void Snapshots_of_a_forgotten_history_are_named_before_the_pod_starts() =>
+        Assert.Null(Run.Execute(new RunOptions(116801470) { Scenario = Scenario.Machines }).Broken);
+
+    [Fact]
     public void Deleted_copy_of_a_former_primary_is_found() =>
         Assert.True(MutantTable.IsNoticed(Mutant.FormerCopyIsNotKept, from: 1, limit: 30));
 }
