@@ -85,8 +85,15 @@ public static class RestoreRules
     }
 
     /// <summary>True if a node's record is of an earlier time in which the volume had this class.</summary>
-    private static bool IsUnrelated(StandbyRecord remembered, VolumeStanding volume) =>
-        !volume.Record.IsUnconfirmed && remembered.Origin != volume.Record.Origin;
+    private static bool IsUnrelated(StandbyRecord remembered, VolumeStanding volume)
+    {
+        if (volume.Record.IsUnconfirmed || remembered.Origin == volume.Record.Origin) return false;
+
+        // A volume returns to this class from a plain folder. If its primary has only an image, the queens went back instead.
+        bool hasOnlyImage = volume.LastPrimaryReport is { HasImage: true, HasFolder: false, Record.IsEnded: false };
+        bool describesImage = volume.LastPrimaryReport?.Record?.Origin == remembered.Origin;
+        return !(hasOnlyImage && describesImage);
+    }
 
     /// <summary>Adopts a later epoch that a partner adopts in this round, although its serial is lower.</summary>
     private static StandbyRecord? FollowPartner(VolumeStanding volume, VolumeGroup group)

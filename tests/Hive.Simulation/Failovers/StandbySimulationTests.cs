@@ -39,6 +39,10 @@ public sealed class StandbySimulationTests
         Assert.Null(Run.Execute(new RunOptions(116801470) { Scenario = Scenario.Machines }).Broken);
 
     [Fact]
+    public void Record_of_a_later_origin_holds_if_the_primary_has_only_its_image() =>
+        Assert.Null(Run.Execute(new RunOptions(77296658) { Scenario = Scenario.Machines }).Broken);
+
+    [Fact]
     public void Deleted_copy_of_a_former_primary_is_found() =>
         Assert.True(MutantTable.IsNoticed(Mutant.FormerCopyIsNotKept, from: 1, limit: 30));
 }
