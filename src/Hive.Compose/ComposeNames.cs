@@ -17,7 +17,7 @@ public static class ComposeNames
     /// <summary>On a claim: the digest of the path that was copied into it.</summary>
     public const string CopiedAnnotation = "compose.hive.io/copied";
 
-    /// <summary>Ends the name of the Service with a service's <see cref="LastingAddress"/>.</summary>
+    /// <summary>Follows a service's name in those of its <see cref="LastingAddress"/> Services. A number may follow.</summary>
     public const string AddressSuffix = "-lasting-address";
 
     internal const string GroupLabel = "compose.hive.io/volumes", HostnameLabel = "kubernetes.io/hostname";
@@ -37,8 +37,10 @@ public static class ComposeNames
     /// <summary>The name of an object that the user has made. It stays as it is, if an object can have it.</summary>
     internal static string OfExternal(string written) => Names.Subdomain(written) is null ? written : Of(written);
 
-    internal static string NetworkLabel(string network) =>
-        "network.compose.hive.io/" + (Of(network) == network ? network : $"{Of(network)}-{Hash(network)}");
+    internal static string NetworkLabel(string network) => "network.compose.hive.io/" + OfNetwork(network);
+
+    /// <summary>Different networks never get the same name, because that would connect them.</summary>
+    internal static string OfNetwork(string network) => Of(network) == network ? network : $"{Of(network)}-{Hash(network)}";
 
     internal static string Hash(string text) => Hash(Encoding.UTF8.GetBytes(text));
 

@@ -1,15 +1,24 @@
+using System.Security.Cryptography;
+using System.Text;
+
 namespace Hive.Compose;
 
 /// <summary>
-/// Chooses the names of a project's Secrets. A name stands in the pods, which more users may read. So it
-/// must not let them test guesses of the content.
+/// Chooses the names and digests that follow from secret content. They stand in objects that more users
+/// may read, so they must not let these users test guesses of the content.
 /// </summary>
 /// <param name="Present">The Secrets that the project has. One with the same content keeps its name.</param>
-/// <param name="Salt">Random bytes that are stored nowhere.</param>
+/// <param name="Salt">Random bytes that are stored only in a Secret.</param>
 public sealed record KnownSecrets(IReadOnlyList<Secret> Present, byte[] Salt)
 {
     /// <summary>Without a cluster, the names follow from the content alone, so that the same files give the same manifests.</summary>
     public static KnownSecrets None { get; } = new([], []);
+
+    /// <summary>The names of the project's Jobs that have not failed. They keep their passwords where they are.</summary>
+    public IReadOnlySet<string> PresentJobs { get; init; } = new HashSet<string>();
+
+    /// <summary>Returns a digest that only a reader of the salt can compare with files.</summary>
+    public string Conceal(string digest) => Convert.ToHexStringLower(HMACSHA256.HashData(Salt, Encoding.UTF8.GetBytes(digest)));
 
     internal string NameOf(string stem, Secret secret)
     {

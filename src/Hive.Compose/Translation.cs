@@ -6,6 +6,9 @@ namespace Hive.Compose;
 /// <param name="Services">In the order of their start.</param>
 public sealed record Translation(Manifest Namespace, IReadOnlyList<ClaimPlan> Claims, IReadOnlyList<ServicePlan> Services)
 {
+    /// <summary>The networks that its namespace must join.</summary>
+    public IReadOnlyList<string> SharedNetworks { get; init; } = [];
+
     public IEnumerable<Manifest> Objects =>
         [Namespace, .. Claims.Select(claim => claim.Claim), .. Services.SelectMany(service => service.Objects)];
 

@@ -46,17 +46,18 @@ public static class Translator
         var plans = new List<ServicePlan>();
         foreach (ServiceScope service in scope.Services) plans.Add(Translate(service, storage, plans));
         ClaimPlan[] claims = [.. storage.PlanClaims()];
+        string[] shared = [.. scope.Services.SelectMany(Isolation.SharedNetworksOf).Distinct()];
         UnreadKeys.Report(scope.Document, scope.Remarks);
 
-        Manifest space = scope.ManifestOf(new Namespace { Metadata = new() { Name = scope.Namespace } }, scope.Document);
-        return new Translation(space, claims, plans);
+        StringMap labels = StringMap.FromPairs(shared.Select(name => KeyValuePair.Create(SharedNetworks.LabelOf(name), scope.Namespace)));
+        var space = new Namespace { Metadata = new() { Name = scope.Namespace, Labels = labels } };
+        return new Translation(scope.ManifestOf(space, scope.Document), claims, plans) { SharedNetworks = shared };
     }
 
     private static ServicePlan Translate(ServiceScope service, Storage storage, List<ServicePlan> earlier)
     {
         ImageBuild? build = Images.Translate(service);
         Programs.Translate(service);
-        ExposedSecrets.Check(service);
         Privileges.Translate(service);
         Limits.Translate(service);
         Placement.Translate(service);

@@ -46,6 +46,7 @@ public sealed class NodeNetwork : IAsyncDisposable
     private readonly Sharing.RefusalReporter _refusals;
     private readonly NetworkView _view;
     private readonly RouteKeeper _routes;
+    private readonly NetworkMembers _members;
     private readonly DnsKeeper _dns;
     private readonly ServiceKeeper _services;
     private readonly BalancerKeeper _balancers;
@@ -76,7 +77,8 @@ public sealed class NodeNetwork : IAsyncDisposable
             Pods = new ProtectedPodNetwork(pods, _policies);
         }
         _routes = new RouteKeeper(_view, pods, _policies, encrypted, options);
-        _dns = new DnsKeeper(_view, pods, options);
+        _members = new NetworkMembers(client, _view, options);
+        _dns = new DnsKeeper(_view, _members, pods, options);
         _services = new ServiceKeeper(_view, proxies, pods, options);
         _balancers = new BalancerKeeper(_view, pods is null ? null : new(names, options.Address, options.Repairs), options);
         _address = pods is null ? null : new AddressKeeper(_view, names, options);
@@ -183,6 +185,7 @@ public sealed class NodeNetwork : IAsyncDisposable
         if (!_isRemoved && !_dns.Own.IsEmpty) await _services.LendDnsAsync(_dns.Others);
         await _services.DisposeAsync();
         await _dns.DisposeAsync();
+        await _members.DisposeAsync();
         await _ingress.DisposeAsync();
         await _balancers.DisposeAsync();
         _address?.Dispose();

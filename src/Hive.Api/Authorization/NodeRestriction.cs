@@ -26,6 +26,8 @@ public sealed class NodeRestriction(INodeWorld world)
         ("discovery.k8s.io", "endpointslices", _) or ("networking.k8s.io", "ingresses", _) => new(request.IsRead),
         // The age of a namespace decides whether its pods may use a private image.
         ("", "namespaces", "get") when world.IsRelated(node, request.Resource, "", request.Name) => new(true),
+        // The labels of namespaces decide which names the DNS shares among them.
+        ("", "namespaces", "list" or "watch") when world.IsRelated(node, SharedNetworks.Annotation, "", "") => new(true),
         // The labels of namespaces decide which routes a Gateway admits.
         (GatewayApi.Group, GatewayApi.Gateways or GatewayApi.Routes or GatewayApi.Grants, _) or ("", "namespaces", _) =>
             new(request.IsRead && world.IsRelated(node, GatewayApi.Classes, "", "")),

@@ -19,7 +19,8 @@ internal static class Isolation
             service.Pod = service.Pod with { HostNetwork = true };
             return;
         }
-        NetworkPolicyPeer[] neighbours = [.. NetworksOf(service).Select(network => Join(service, network))];
+        IEnumerable<NetworkPolicyPeer> ofProject = NetworksOf(service).Select(network => Join(service, network));
+        NetworkPolicyPeer[] neighbours = [.. ofProject, .. SharedNetworksOf(service).Select(MembersOf)];
         var spec = new NetworkPolicySpec
         {
             PodSelector = new() { MatchLabels = service.Selector },
@@ -28,6 +29,29 @@ internal static class Isolation
         };
         if (IsInternal(service)) spec = spec with { PolicyTypes = ["Ingress", "Egress"], Egress = Outgoing(neighbours) };
         service.Add(service.Name, new NetworkPolicy { Spec = spec });
+    }
+
+    /// <summary>Returns the networks of a service that other projects can name too.</summary>
+    public static string[] SharedNetworksOf(ServiceScope service)
+    {
+        string? SharedNameOf(string key)
+        {
+            Element network = service.Project.Resource("networks", key);
+            bool isExternal = network["external"].IsOn();
+            return network["name"]?.Text ?? (isExternal ? key : null);
+        }
+
+        return [.. NetworksOf(service).Select(SharedNameOf).OfType<string>().Select(ComposeNames.OfNetwork).Distinct()];
+    }
+
+    private static NetworkPolicyPeer MembersOf(string sharedNetwork)
+    {
+        string label = SharedNetworks.LabelOf(sharedNetwork);
+        return new()
+        {
+            NamespaceSelector = new() { MatchExpressions = [new() { Key = label, Operator = "Exists" }] },
+            PodSelector = new() { MatchLabels = StringMap.Of((label, "true")) },
+        };
     }
 
     private static IEnumerable<string> NetworksOf(ServiceScope service) => service["network_mode"]?.Text == "bridge"
@@ -39,8 +63,6 @@ internal static class Isolation
     {
         Element network = service.Project.Resource("networks", name);
         network["driver"]?.OneOf("bridge", "overlay");
-        bool isNamed = network["name"] is not null;
-        if (network["external"].IsOn() || isNamed) service.Remarks.Warn(network, "this network connects only the services of this project");
 
         string label = ComposeNames.NetworkLabel(name);
         service.PodLabels = service.PodLabels.With(label, "true");

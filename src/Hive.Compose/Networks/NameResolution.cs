@@ -9,11 +9,14 @@ internal static class NameResolution
             .Select(name => name.ToLowerInvariant())
             .Except([service.Name])
             .Order(StringComparer.Ordinal)];
-        StringMap annotations = aliases.Length == 0 ? StringMap.Empty : StringMap.Of((DnsAliases.Annotation, string.Join(',', aliases)));
+        StringMap annotations = NoteSharedNetworks(service);
+        if (aliases.Length > 0) annotations = annotations.With(DnsAliases.Annotation, string.Join(',', aliases));
         if (aliases.Length > DnsAliases.Most) throw service.Source.Mistake($"has more than {DnsAliases.Most} aliases");
-        if (AddLastingAddress(service) is { } address && UsesLastingAddress(service))
+        string[] addresses = AddLastingAddresses(service);
+        bool usesAddresses = addresses.Length > 0 && UsesLastingAddresses(service);
+        if (usesAddresses) annotations = annotations.With(LastingAddress.Annotation, string.Join(',', addresses));
+        if (usesAddresses && addresses.Length == 1)
         {
-            annotations = annotations.With(LastingAddress.Annotation, address);
             string ownNames = string.Join(',', aliases.Prepend(service.Name));
             service.PodAnnotations = service.PodAnnotations.With(LastingAddress.OwnNamesAnnotation, ownNames);
         }
@@ -27,23 +30,35 @@ internal static class NameResolution
     }
 
     /// <summary>
-    /// Programs such as nginx resolve a name only once. The address exists even if no name leads to it,
+    /// Programs such as nginx resolve a name only once. The first address exists even if no name leads to it,
     /// because such a program may still have it from an earlier version.
     /// </summary>
-    /// <returns>The name of its Service, or null if the service can have none.</returns>
-    private static string? AddLastingAddress(ServiceScope service)
+    /// <returns>The names of their Services. As under Compose, each replica has one address.</returns>
+    private static string[] AddLastingAddresses(ServiceScope service)
     {
-        if (Workloads.IsJob(service) || service["network_mode"]?.Text is "host" or "none") return null;
-        string name = service.Name + ComposeNames.AddressSuffix;
-        var metadata = new ObjectMeta { Annotations = StringMap.Of((LastingAddress.AllPortsAnnotation, "true")) };
+        if (Workloads.IsJob(service) || service["network_mode"]?.Text is "host" or "none") return [];
+        int count = UsesLastingAddresses(service) ? Math.Max(1, service.Replicas) : 1;
         var spec = new ServiceSpec { Selector = service.Selector, Ports = [LastingAddress.Placeholder] };
-        service.Add(name, new Service { Metadata = metadata, Spec = spec });
-        return name;
+        List<string> names = [];
+        for (int number = 1; number <= count; number++)
+        {
+            StringMap annotations = NoteSharedNetworks(service).With(LastingAddress.AllPortsAnnotation, "true");
+            if (count > 1) annotations = annotations.With(LastingAddress.ShareAnnotation, $"{number}/{count}");
+            string name = service.Name + ComposeNames.AddressSuffix + (number > 1 ? $"-{number}" : "");
+            service.Add(name, new Service { Metadata = new() { Annotations = annotations }, Spec = spec });
+            names.Add(name);
+        }
+        return [.. names];
     }
 
-    /// <summary>Several replicas find each other by their name, which has all their addresses under Compose.</summary>
-    private static bool UsesLastingAddress(ServiceScope service) =>
-        service.Replicas <= 1 && !service.IsGlobal && service["deploy"]?["endpoint_mode"] is null;
+    private static StringMap NoteSharedNetworks(ServiceScope service)
+    {
+        string[] shared = Isolation.SharedNetworksOf(service);
+        return shared.Length == 0 ? StringMap.Empty : StringMap.Of((SharedNetworks.Annotation, string.Join(',', shared)));
+    }
+
+    private static bool UsesLastingAddresses(ServiceScope service) =>
+        service.Replicas <= LastingAddress.MostAddresses && !service.IsGlobal && service["deploy"]?["endpoint_mode"] is null;
 
     /// <summary>As under Compose, the name leads to the pods themselves: to every port, and also while they are unhealthy.</summary>
     private static ServiceSpec SpecOf(ServiceScope service, ServicePorts ports)
@@ -61,6 +76,10 @@ internal static class NameResolution
     {
         yield return service.Source.Key;
         if (service["container_name"] is { } container) yield return container.Text;
+
+        // Docker's name of the container tells apart the services of several projects that have the same name.
+        bool isShared = Isolation.SharedNetworksOf(service).Length > 0;
+        if (isShared && service["container_name"] is null) yield return $"{service.Project.Source.Name}-{service.Source.Key}-1";
         if (service["hostname"] is { } hostname) yield return hostname.Text;
         foreach (string alias in service.Source.EntriesOf("networks").SelectMany(network => network.TextsOf("aliases"))) yield return alias;
         foreach (string link in service.Project.Services.SelectMany(other => other.Source.TextsOf("links")))

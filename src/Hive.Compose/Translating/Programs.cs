@@ -29,6 +29,9 @@ internal static class Programs
         return wouldChange ? text.Replace("$", "$$", StringComparison.Ordinal) : text;
     }
 
+    /// <summary>Undoes <see cref="Literal"/>.</summary>
+    public static string Plain(string literal) => literal.Replace("$$", "$", StringComparison.Ordinal);
+
     private static void AddCommand(ServiceScope service)
     {
         string[] entrypoint = [.. service.Source.TextsOf("entrypoint").Select(Literal)];

@@ -55,8 +55,11 @@ internal sealed class ServiceScope(ProjectScope project, Element source)
     /// </summary>
     public string AddVersioned(string stem, HiveObject value)
     {
-        string name = value is Secret secret ? project.Secrets.NameOf(stem, secret) : $"{stem}-{ComposeNames.Hash(HiveJson.Write(value))}";
+        string name = VersionedName(stem, value);
         if (Objects.All(known => known.Name != name)) Add(name, value);
         return name;
     }
+
+    public string VersionedName(string stem, HiveObject value) =>
+        value is Secret secret ? project.Secrets.NameOf(stem, secret) : $"{stem}-{ComposeNames.Hash(HiveJson.Write(value))}";
 }

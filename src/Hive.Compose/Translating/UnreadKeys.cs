@@ -23,7 +23,7 @@ internal static class UnreadKeys
     private static readonly (string Keys, string Remedy)[] Refused =
     [
         ("ipv4_address ipv6_address link_local_ips", "A pod has no fixed address. Call the service by its name"),
-        ("external_links", "Call a service of another project at its published port"),
+        ("external_links", "Put both services on an external network"),
         ("cpu_quota cpu_period", "Use cpus"),
         ("gpus devices device_cgroup_rules", "Use a device plugin, and a manifest that asks for its resource"),
     ];

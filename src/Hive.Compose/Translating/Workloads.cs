@@ -15,15 +15,38 @@ internal static class Workloads
         var metadata = new ObjectMeta { Annotations = service.Project.Annotations(service["deploy"]?.EntriesOf("labels") ?? []) };
         if (IsJob(service))
         {
-            // The template of a Job cannot change, so each version is another Job.
-            service.AddVersioned(service.Name, new Job { Metadata = metadata, Spec = JobOf(service) });
+            AddJob(service, new Job { Metadata = metadata, Spec = JobOf(service) });
             return;
         }
         ChooseRestarts(service);
         var selector = new LabelSelector { MatchLabels = service.Selector };
+        metadata = new HiddenPasswords(service).DropFrom(metadata);
         service.Add(service.Name, service.IsGlobal
-            ? new DaemonSet { Metadata = metadata, Spec = new() { Selector = selector, Template = TemplateOf(service) } }
+            ? new DaemonSet { Metadata = metadata, Spec = new() { Selector = selector, Template = Finish(service, TemplateOf(service)) } }
             : new Deployment { Metadata = metadata, Spec = DeploymentOf(service, ports) with { Selector = selector } });
+    }
+
+    /// <summary>
+    /// The template of a Job cannot change, so each version is another Job. One that version 0.3.0 has made
+    /// keeps its form, because it would otherwise run again.
+    /// </summary>
+    private static void AddJob(ServiceScope service, Job job)
+    {
+        bool isPresent = service.Project.Secrets.PresentJobs.Contains(service.VersionedName(service.Name, job));
+        if (!isPresent)
+        {
+            ObjectMeta metadata = new HiddenPasswords(service).DropFrom(job.Metadata);
+            job = new Job { Metadata = metadata, Spec = job.Spec with { Template = Finish(service, job.Spec.Template) } };
+        }
+        service.AddVersioned(service.Name, job);
+    }
+
+    /// <summary>Takes the passwords out of a template, and puts its pods on their shared networks.</summary>
+    private static PodTemplateSpec Finish(ServiceScope service, PodTemplateSpec template)
+    {
+        StringMap labels = template.Metadata.Labels;
+        foreach (string network in Isolation.SharedNetworksOf(service)) labels = labels.With(SharedNetworks.LabelOf(network), "true");
+        return new HiddenPasswords(service).TakeOutOf(template with { Metadata = template.Metadata with { Labels = labels } });
     }
 
     /// <summary>
@@ -74,7 +97,7 @@ internal static class Workloads
         {
             Replicas = service.Replicas,
             Strategy = new() { Type = stopsFirst ? DeploymentStrategyType.Recreate : DeploymentStrategyType.RollingUpdate },
-            Template = TemplateOf(service),
+            Template = Finish(service, TemplateOf(service)),
         };
     }
 

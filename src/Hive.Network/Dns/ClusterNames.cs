@@ -20,15 +20,19 @@ public sealed class ClusterNames
     private readonly ImmutableDictionary<string, IPAddress[]> _nodes;
     private readonly ImmutableArray<string> _zones;
     private readonly OwnNames _own;
+    private readonly SharedNames _shared;
 
     /// <param name="settings">The source of the domains and of own records. Null: the defaults.</param>
+    /// <param name="namespaces">They are needed only for <see cref="SharedNetworks"/>.</param>
     public ClusterNames(
-        IEnumerable<Service> services, IEnumerable<EndpointSlice> slices, IEnumerable<Node>? nodes = null, ClusterSettings? settings = null)
+        IEnumerable<Service> services, IEnumerable<EndpointSlice> slices, IEnumerable<Node>? nodes = null, ClusterSettings? settings = null,
+        IEnumerable<Namespace>? namespaces = null)
     {
         settings ??= ClusterSettings.Defaults;
         (_zones, _own) = (ClusterDomains.Of(settings), new OwnNames(settings.Get(SettingTable.DnsRecords)));
         _nodes = (nodes ?? []).ToImmutableDictionary(node => node.Name, Routes.NodeRange.AddressesOf, StringComparer.Ordinal);
         _services = services.ToImmutableDictionary(Key, StringComparer.Ordinal);
+        _shared = new SharedNames(_services.Values, namespaces ?? []);
         _byAlias = _services.Values.SelectMany(DnsAliases.Of, (service, alias) => (service, alias))
             .ToLookup(one => $"{one.alias}.{one.service.Namespace}.svc", one => one.service, StringComparer.Ordinal);
         _slices = slices.ToLookup(s => $"{s.Metadata.Namespace}/{s.Metadata.Labels.Get("kubernetes.io/service-name")}",
@@ -99,16 +103,30 @@ public sealed class ClusterNames
     /// <summary>Answers with the addresses of all Services that have the name as an alias.</summary>
     private DnsAnswer FindAlias(string zone, DnsQuestion question)
     {
-        IPAddress[] found = [.. _byAlias[question.Name[..^(zone.Length + 1)]].SelectMany(TargetsOf)];
+        string name = question.Name[..^(zone.Length + 1)];
+        IEnumerable<Service> services = _byAlias.Contains(name) ? _byAlias[name] : FindInSharedNetworks(name);
+        IPAddress[] found = [.. services.SelectMany(service => TargetsOf(service, question))];
         return found.Length == 0 ? DnsAnswer.NoSuchName : Addresses(question, found);
     }
 
-    private IEnumerable<IPAddress> TargetsOf(Service service)
+    /// <summary>A namespace's own Service hides those of others, even while it has no pods.</summary>
+    private IEnumerable<Service> FindInSharedNetworks(string nameInZone)
+    {
+        if (nameInZone.Split('.') is not [.. var labels, var space, "svc"]) return [];
+        string name = string.Join('.', labels);
+        return Get(space, name) is null ? _shared.Find(space, name) : [];
+    }
+
+    private IEnumerable<IPAddress> TargetsOf(Service service, DnsQuestion question)
     {
         if (!IsHeadless(service)) return AddressesOf(service);
-        Service? lasting = LastingAddress.Of(service) is { } name ? Get(service.Namespace, name) : null;
-        if (lasting is not null && LastingAddress.HasAllPorts(lasting)) return AddressesOf(lasting);
-        return EndpointsOf(service).Select(e => e.Address);
+        IEnumerable<Service?> named = LastingAddress.Of(service).Select(name => Get(service.Namespace, name));
+        Service[] lasting = [.. named.OfType<Service>().Where(LastingAddress.HasAllPorts)];
+        if (lasting is [var only]) return AddressesOf(only);
+
+        // Replicas find each other by their name, and each must recognize its own address.
+        IPAddress[] pods = [.. EndpointsOf(service).Select(e => e.Address)];
+        return lasting.Length == 0 || pods.Contains(question.Asker) ? pods : lasting.SelectMany(AddressesOf);
     }
 
     /// <summary>The addresses of the node with this name, for a name that the machine's servers do not know. Otherwise null.</summary>
@@ -132,10 +150,10 @@ public sealed class ClusterNames
                 : DnsAnswer.Nothing;
         }
         // Kubernetes' DNS specification, 2.4.1.
-        if (IsHeadless(service) && !TargetsOf(service).Any()) return DnsAnswer.NoSuchName;
+        if (IsHeadless(service) && !TargetsOf(service, question).Any()) return DnsAnswer.NoSuchName;
         return question.Type switch
         {
-            DnsType.A or DnsType.Aaaa or DnsType.Any => Addresses(question, TargetsOf(service)),
+            DnsType.A or DnsType.Aaaa or DnsType.Any => Addresses(question, TargetsOf(service, question)),
             DnsType.Srv => FindPort(question, service, zone, "*", "*"),
             _ => DnsAnswer.Nothing,
         };

@@ -30,7 +30,11 @@ public enum DnsCode : byte
 
 /// <summary>The question of a query.</summary>
 /// <param name="Name">In lower case, without the final dot.</param>
-public readonly record struct DnsQuestion(string Name, DnsType Type);
+public readonly record struct DnsQuestion(string Name, DnsType Type)
+{
+    /// <summary>The address of the client. Null for an answer that all clients may get.</summary>
+    public IPAddress? Asker { get; init; }
+}
 
 /// <summary>A record of the answer.</summary>
 /// <param name="Name">The name that the record belongs to, in lower case, without the final dot.</param>

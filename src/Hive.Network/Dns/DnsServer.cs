@@ -125,8 +125,8 @@ internal sealed class DnsServer : IAsyncDisposable
         bool hasSlot = await _questions.WaitAsync(0, CancellationToken.None);
         try
         {
-            string party = PartyOf(((IPEndPoint)_datagrams.LocalEndPoint!.Create(client)).Address);
-            byte[]? response = await AnswerAsync(request, party, tcp: false, mayWait: hasSlot);
+            IPAddress asker = ((IPEndPoint)_datagrams.LocalEndPoint!.Create(client)).Address;
+            byte[]? response = await AnswerAsync(request, asker, tcp: false, mayWait: hasSlot);
             if (response is not null) DatagramBatch.Send(_datagrams, response, client);
         }
         catch (Exception failure) when (failure is OperationCanceledException or SocketException or IOException)
@@ -160,7 +160,8 @@ internal sealed class DnsServer : IAsyncDisposable
     private async Task ServeStreamAsync(TcpClient client)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        string party = PartyOf(((IPEndPoint)client.Client.RemoteEndPoint!).Address);
+        IPAddress asker = ((IPEndPoint)client.Client.RemoteEndPoint!).Address;
+        string party = PartyOf(asker);
         bool hasShare = _shares.TryTake(party);
         try
         {
@@ -171,7 +172,7 @@ internal sealed class DnsServer : IAsyncDisposable
             {
                 limit.CancelAfter(IdleLimit);
                 if (await DnsStream.ReadAsync(stream, limit.Token) is not { } request
-                    || await AnswerAsync(request, party, tcp: true) is not { } response)
+                    || await AnswerAsync(request, asker, tcp: true) is not { } response)
                 {
                     return;
                 }
@@ -190,7 +191,7 @@ internal sealed class DnsServer : IAsyncDisposable
     }
 
     /// <summary>Null if the message is not a valid query, or if it would wait and may not.</summary>
-    private async Task<byte[]?> AnswerAsync(byte[] request, string party, bool tcp, bool mayWait = true)
+    private async Task<byte[]?> AnswerAsync(byte[] request, IPAddress asker, bool tcp, bool mayWait = true)
     {
         if (DnsMessage.TryRead(request) is not { } query) return null;
         int limit = tcp ? ushort.MaxValue : query.Limit;
@@ -198,7 +199,8 @@ internal sealed class DnsServer : IAsyncDisposable
         string zone = names?.ZoneOf(query.Question.Name) ?? query.Question.Name;
         if (!query.IsInternet) return DnsMessage.Write(request, query, new DnsAnswer(DnsCode.Refused, [], []), zone, limit);
         if (names is null) return DnsMessage.Write(request, query, Failure, zone, limit);
-        DnsAnswer? answer = names.Find(query.Question);
+        string party = PartyOf(asker);
+        DnsAnswer? answer = names.Find(query.Question with { Asker = asker });
         // Most clients use the first address, so a fixed order would send all of them to one pod.
         if (answer is { Records.Count: > 1 }) answer = answer with { Records = [.. answer.Records.Shuffle()] };
         if (answer is { Records: [DnsRecord.Pointer { Type: DnsType.Cname } alias] } && query.Question.Type is DnsType.A or DnsType.Aaaa)

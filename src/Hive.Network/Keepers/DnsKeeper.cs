@@ -11,7 +11,7 @@ using Hive.Platform.Loops;
 namespace Hive.Network;
 
 /// <summary>Runs this node's DNS server at its address in the pods' range, and updates its names.</summary>
-internal sealed class DnsKeeper(NetworkView view, PodNetwork? pods, NodeNetworkOptions options) : IAsyncDisposable
+internal sealed class DnsKeeper(NetworkView view, NetworkMembers members, PodNetwork? pods, NodeNetworkOptions options) : IAsyncDisposable
 {
     private DnsServer? _server;
     private volatile IPEndPoint? _address;
@@ -62,7 +62,8 @@ internal sealed class DnsKeeper(NetworkView view, PodNetwork? pods, NodeNetworkO
     {
         ClusterSettings settings = options.Settings();
         EndpointSlice[] slices = [.. view.Slices.All()];
-        var names = new ClusterNames(new Sharing.ServiceShares(view.Services.All(), slices).Admitted, slices, view.Nodes.All(), settings);
+        List<Service> admitted = new Sharing.ServiceShares(view.Services.All(), slices).Admitted;
+        var names = new ClusterNames(admitted, slices, view.Nodes.All(), settings, await members.ReadAsync());
         if (!at.Equals(_address)) await DisposeAsync();
         _server ??= TryStart(at, run);
         if (_server is null) return;

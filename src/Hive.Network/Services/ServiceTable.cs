@@ -61,7 +61,9 @@ public sealed record ServiceTable(ImmutableArray<ServicePortRule> Rules)
                 {
                     // Programs call each other before they are healthy, for example to form a cluster.
                     ImmutableArray<Backend> unready = Backends(byPort[port.Name], port, alsoUnready: true, reach, family);
-                    rule = rule with { BackendsOfOtherPorts = backends.IsEmpty ? unready : rule.PreferredBackends };
+                    ImmutableArray<Backend> usable = backends.IsEmpty ? unready : rule.PreferredBackends;
+                    if (rule.InternalLocal) usable = usable.RemoveAll(backend => !backend.IsLocal);
+                    rule = rule with { BackendsOfOtherPorts = [.. LastingAddress.ShareOf(service, usable)] };
                 }
                 if (onNodes.Contains(port))
                 {

@@ -56,7 +56,10 @@ internal sealed class ServiceShares
         long backends = slices.GroupBy(slice => slice.AddressType).Select(family => family.Sum(BackendsOf)).DefaultIfEmpty().Max();
         long sets = spec.SessionAffinity == ServiceAffinity.ClientIP ? backends : 0;
         if (backends > (long)spec.Ports.Count * ServiceRuleset.LongestCascade) sets += spec.Ports.Count;
-        return (spec.Ports.Count * (1 + addresses)) + backends + (sets * EntriesOfSet);
+        long entries = (spec.Ports.Count * (1 + addresses)) + backends + (sets * EntriesOfSet);
+
+        // The other ports have at most the rules of the first port once more.
+        return LastingAddress.HasAllPorts(service) ? 2 * entries : entries;
     }
 
     private static long BackendsOf(EndpointSlice slice) =>

@@ -54,6 +54,62 @@ public sealed class ComposeTests(ITestOutputHelper output) : IAsyncLifetime
         await LoadAndRunOnceAsync();
     }
 
+    /// <summary>One project passes its visitors to the replicas of another one, at an address that it resolves once.</summary>
+    [Fact]
+    public async Task Projects_share_a_network_and_a_wait_asks_the_front()
+    {
+        _machine = await LoneMachine.StartAsync(Environment.GetEnvironmentVariable("HIVE_COMPOSE_ENGINE") ?? "runc");
+        await PrepareAsync();
+        const string ApplySite = "apply -f site --wait --settle 0s", ApplyFront = "apply -f front --wait --settle 0s";
+        Write("site/compose.yaml", """
+            services:
+              app:
+                image: store
+                command: httpd -f -p 9000 -h /pages
+                stop_signal: SIGKILL
+                scale: 2
+                networks: [edge]
+                healthcheck: {test: [CMD, wget, -q, -O, /dev/null, "http://ann:${PASSWORD}@127.0.0.1:9000/"], interval: 1s}
+                volumes: ["./pages:/pages:ro"]
+              hidden: {image: store, command: httpd -f -p 9000 -h /www, stop_signal: SIGKILL}
+            networks: {edge: {name: edge}}
+            """);
+        Write("site/.env", "PASSWORD=sesame");
+        Write("site/pages/index.html", "first");
+        Write("front/compose.yaml", """
+            services:
+              front:
+                image: store
+                command: sh -c 'mkdir -p /w/cgi-bin; cp /page /w/cgi-bin/index.cgi; chmod +x /w/cgi-bin/*; exec httpd -f -p 80 -h /w'
+                stop_signal: SIGKILL
+                ports: ["8082:80"]
+                networks: [edge]
+                volumes: ["./page:/page:ro"]
+            networks: {edge: {external: true}}
+            """);
+        Write("front/page", """
+            #!/bin/sh
+            [ -s /address ] || timeout 2 wget -O /dev/null http://app:9000/ 2>&1 | sed -n 's/^Connecting.*(\(.*\))$/\1/p' >/address
+            page=$([ -s /address ] && wget -q -O - http://$(cat /address)/) || printf 'Status: 502 Bad Gateway\r\n'
+            printf '\r\n%s' "$page"
+            """);
+        await MustAsync("apply -f front");
+        await _machine.Client.UntilSaysAsync("/apis/apps/v1/namespaces/front/deployments/front", "\"readyReplicas\"");
+        await _machine.Client.UntilSaysAsync("/api/v1/namespaces/front/services/front-ports", "\"ingress\"");
+        (await RunAsync(ApplyFront + " --timeout 0s")).MustFail("GET /");
+
+        Assert.Contains("network edge: shared with front", await MustAsync(ApplySite), StringComparison.Ordinal);
+        await MustAsync(ApplyFront);
+        Write("site/pages/index.html", "second");
+        await MustAsync(ApplySite);
+
+        Assert.Equal("second", await VisitAsync(8082));
+        Assert.DoesNotContain("sesame", await MustAsync("get -n site deployments,pods -o json"), StringComparison.Ordinal);
+        (await RunAsync("exec --compose site app -- cat /pages/..data/index.html")).MustFail("No such file");
+        (await RunAsync("exec --compose front front -- timeout 1 wget -q -O - http://hidden.site:9000/")).MustFail("");
+        await MustAsync("restart --compose site hidden");
+    }
+
     private async Task LoadAndRunOnceAsync()
     {
         Write("once/compose.yaml", """
@@ -193,7 +249,7 @@ public sealed class ComposeTests(ITestOutputHelper output) : IAsyncLifetime
         byte[] system = TestLayers.Of(
         [
             TestLayers.File("bin/busybox", File.ReadAllBytes("/bin/busybox"), 0b111_101_101),
-            .. "sh cat httpd id mkdir mv rm sleep tar timeout wget".Split(' ')
+            .. "sh cat chmod cp httpd id mkdir mv printf rm sed sleep tar timeout wget".Split(' ')
                 .Select(name => TestLayers.Link(TarEntryType.SymbolicLink, "bin/" + name, "busybox")),
             TestLayers.File("etc/passwd", $"root:x:0:0::/:/bin/sh\nclerk:x:{Clerk}:{Clerk}::/:/bin/sh\n"),
             new PaxTarEntry(TarEntryType.Directory, "data") { Uid = Clerk },

@@ -11,7 +11,7 @@ public sealed class BehaviourTests
 {
     [Theory]
     [InlineData("container_name: My_Web", true, "web,my_web")]
-    [InlineData("scale: 2", true, null)]
+    [InlineData("scale: 17", true, null)]
     [InlineData("deploy: {endpoint_mode: dnsrr}", true, null)]
     [InlineData("network_mode: host", false, null)]
     [InlineData("x-hive: {job: true}", false, null)]
@@ -21,8 +21,38 @@ public sealed class BehaviourTests
         PodTemplateSpec? template = All<Deployment>(Web(keys)).SingleOrDefault()?.Spec.Template;
 
         Assert.Equal(hasAddress, address is not null);
-        Assert.Equal(ownNames is null ? null : address!.Name, LastingAddress.Of(All<Service>(Web(keys)).Single(one => one.Name == "web")));
+        Assert.Equal(ownNames is null ? [] : [address!.Name], LastingAddress.Of(All<Service>(Web(keys)).Single(one => one.Name == "web")));
         Assert.Equal(ownNames, template?.Metadata.Annotations.Get(LastingAddress.OwnNamesAnnotation));
+    }
+
+    [Fact]
+    public void Each_replica_has_a_lasting_address()
+    {
+        Service[] services = All<Service>(Web("scale: 2"));
+        Service[] addresses = [.. services.Where(LastingAddress.HasAllPorts)];
+
+        Assert.Equal(["web-lasting-address", "web-lasting-address-2"], LastingAddress.Of(services.Single(one => one.Name == "web")));
+        Assert.Equal(["a", "b"], addresses.SelectMany(address => LastingAddress.ShareOf(address, ["a", "b"])));
+    }
+
+    [Theory]
+    [InlineData("{external: true}", "edge")]
+    [InlineData("{name: proxy}", "proxy")]
+    [InlineData("{}", null)]
+    public void Network_with_a_name_of_its_own_admits_the_members_of_other_namespaces(string network, string? shared)
+    {
+        SampleProject sample = Web("networks: [edge]", $"  db: {{image: a}}\nnetworks: {{edge: {network}}}");
+        string[] wanted = shared is null ? [] : [shared];
+        string[] labels = [.. wanted.Select(SharedNetworks.LabelOf)];
+        IEnumerable<string> AdmittedBy(string service) => All<NetworkPolicy>(sample).Single(one => one.Name == service).Spec.Ingress
+            .SelectMany(rule => rule.From)
+            .SelectMany(peer => peer.NamespaceSelector?.MatchExpressions ?? [])
+            .Select(demand => demand.Key);
+
+        Assert.Equal(wanted, SharedNetworks.Of(Assert.Single(All<Namespace>(sample))));
+        Assert.Equal(wanted, SharedNetworks.Of(All<Service>(sample).Single(one => one.Name == "web")));
+        Assert.Equal(labels, AdmittedBy("web"));
+        Assert.Empty(AdmittedBy("db"));
     }
 
     [Theory]
@@ -136,32 +166,4 @@ public sealed class BehaviourTests
     [InlineData("docker://sha256:1", "nginx:1", null)]
     public void Digest_counts_only_if_it_is_of_the_named_repository(string imageId, string image, string? digest) =>
         Assert.Equal(digest, ImageFacts.DigestIn(imageId, image));
-
-    [Fact]
-    public void Name_of_a_Secret_cannot_be_computed_from_a_guess_and_stays_with_its_content()
-    {
-        static Secret SecretOf(string password, byte salt, params Secret[] present)
-        {
-            SampleProject sample = Web("env_file: file", $"--- file\nPASSWORD={password}");
-            sample.Secrets = new KnownSecrets(present, [salt]);
-            return Assert.Single(All<Secret>(sample));
-        }
-        Secret first = SecretOf("summer", salt: 1);
-
-        Assert.NotEqual(first.Name, SecretOf("summer", salt: 2).Name);
-        Assert.Equal(first.Name, SecretOf("summer", salt: 2, first).Name);
-        Assert.NotEqual(first.Name, SecretOf("winter", salt: 2, first).Name);
-    }
-
-    [Theory]
-    [InlineData("healthcheck: {test: 'ping -p${WORD}'}", true)]
-    [InlineData("labels: {login: 'ann:${WORD}'}", true)]
-    [InlineData("healthcheck: {test: 'ping -p$$PASSWORD'}", false)]
-    public void Password_that_also_stands_in_the_pod_gives_a_warning(string keys, bool warns)
-    {
-        SampleProject sample = Web($"environment: {{PASSWORD: $WORD}}, {keys}", "--- .env\nWORD=summer");
-
-        Assert.NotNull(sample.Translate());
-        Assert.Equal(warns, sample.Remarks.InOrder.Any(remark => remark.Text.Contains("value of PASSWORD", StringComparison.Ordinal)));
-    }
 }

@@ -91,7 +91,7 @@ internal static class ServiceValidation
         var isAlias = spec.Type == ServiceType.ExternalName;
         if (isAlias && spec.ExternalIPs.Count > 0) found.Add("spec.externalIPs is ignored when spec.type is \"ExternalName\"");
         if (!isAlias && spec.ExternalName.Length > 0) found.Add("spec.externalName is ignored when spec.type is not \"ExternalName\"");
-        return found.Concat(CiliumAnnotations.Warnings(item)).Concat(DnsAliases.Warnings(item));
+        return found.Concat(CiliumAnnotations.Warnings(item)).Concat(DnsAliases.Warnings(item)).Concat(LastingAddress.Warnings(item));
     }
 
     private static void LoadBalancer(ServiceSpec spec, FieldErrors errors)

@@ -25,9 +25,9 @@ internal sealed class ClaimFiller(KubernetesClient client, string space, Cancell
         Annotated(plan.Claim, VolumeAnnotations.SelectedNode, placement.NodeOf(plan.Claim.Name));
 
     /// <summary>The manifest by which a claim is created.</summary>
-    public static Manifest Held(ClaimPlan plan, ClaimPlacement placement, IProjectFiles files)
+    public static Manifest Held(ClaimPlan plan, ClaimPlacement placement, ComposeInput input)
     {
-        Manifest claim = Annotated(Placed(plan, placement), ComposeNames.CopiedAnnotation, DigestOf(plan, files));
+        Manifest claim = Annotated(Placed(plan, placement), ComposeNames.CopiedAnnotation, DigestOf(plan, input));
         return Annotated(claim, LocalStorage.AwaitingData, plan.Source is null ? null : Mark);
     }
 
@@ -97,7 +97,7 @@ internal sealed class ClaimFiller(KubernetesClient client, string space, Cancell
     private static string? CompareCopy(ClaimPlan plan, HiveObject present, ComposeInput input)
     {
         if (plan.Source is null) return null;
-        string? copied = present.Metadata.Annotations.Get(ComposeNames.CopiedAnnotation), digest = DigestOf(plan, input.Files);
+        string? copied = present.Metadata.Annotations.Get(ComposeNames.CopiedAnnotation), digest = DigestOf(plan, input);
         if (copied is not null && copied == digest) return null;
 
         bool isComparable = copied is not null && digest is not null;
@@ -109,11 +109,11 @@ internal sealed class ClaimFiller(KubernetesClient client, string space, Cancell
     }
 
     /// <summary>Returns null if the claim is compared with no path, or if the user may not read that path.</summary>
-    private static string? DigestOf(ClaimPlan plan, IProjectFiles files)
+    private static string? DigestOf(ClaimPlan plan, ComposeInput input)
     {
         try
         {
-            return plan.ComparedPath is null ? null : files.DigestOf(plan.ComparedPath);
+            return plan.ComparedPath is null ? null : input.Secrets.Conceal(input.Files.DigestOf(plan.ComparedPath));
         }
         catch (UserFileException)
         {

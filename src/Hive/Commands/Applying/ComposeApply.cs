@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using Hive.Client.Kubernetes;
 using Hive.Commands.Waiting;
 using Hive.Compose;
 using Hive.Context;
@@ -14,11 +12,6 @@ internal enum BuildChoice { None, Missing, All }
 /// <summary>Does for a Compose project what <c>docker compose up</c> does: builds, makes volumes, and starts services in order.</summary>
 internal sealed class ComposeApply
 {
-    private const int SaltBytes = 32;
-
-    /// <summary>The only release that runs Compose projects, and knows no <see cref="RestartOnFailure"/>.</summary>
-    private const string ReleaseWithoutSteps = "0.3.0";
-
     private readonly CommandContext _context;
     private readonly ProjectChange _change;
     private readonly PushedImage[]? _records;
@@ -39,10 +32,13 @@ internal sealed class ComposeApply
         }
         input.Images = ImageFacts.Gather(written, live, records, input.Source.OneOff);
         input.Running.UnionWith(written.Services.Where(live.IsUp).Select(service => service.Name));
-        input.Secrets = new KnownSecrets([.. live.Secrets], RandomNumberGenerator.GetBytes(SaltBytes));
+        input.Secrets = new KnownSecrets([.. live.Secrets], ProjectRecord.ReadSalt(live.Record))
+        {
+            PresentJobs = live.UnfailedJobs.Select(job => job.Name).ToHashSet(),
+        };
         Translation translation = input.Translate();
         await new ClaimFiller(context.Client, input.Namespace, cancellation).CheckAsync(translation.Claims, live);
-        await MentionOldQueenAsync(context, translation, cancellation);
+        await EarlierRelease.MentionAsync(context.Client, cancellation);
         ClaimFiller.MentionCopies(translation.Claims, live, input);
         var change = new ProjectChange(input, live, translation, live.Orphans(removesOrphans));
         change.Check();
@@ -103,20 +99,10 @@ internal sealed class ComposeApply
 
         ProjectChange change = _change.Retranslated();
         await new ProjectTrial(_context, change, cancellation).RefuseStrandingAsync();
-        Manifest[] digests = KeptDigests.Describe(input, change.Translation, live);
-        if (await applier.ApplyAsync(digests, cancellation) != 0) return CommandContext.Failed;
+        if (await applier.ApplyAsync(ProjectRecord.Describe(change), cancellation) != 0) return CommandContext.Failed;
+        await new NetworkMembership(_context.Client, input.Namespace, cancellation).JoinAsync(change.Translation.SharedNetworks);
         if (!await new ProjectWriter(_context, applier, wait, cancellation).TryWriteAsync(change)) return CommandContext.Failed;
         return await RolloutWait.FinishAsync(_context, 0, applier.Written, wait, cancellation);
-    }
-
-    private static async Task MentionOldQueenAsync(CommandContext context, Translation translation, CancellationToken cancellation)
-    {
-        if (!translation.Services.Select(LiveProject.TemplateOf).Any(template => RestartOnFailure.AppliesTo(template.Metadata))) return;
-        ApiAnswer answer = await context.Client.GetAsync("/version", cancellation);
-        if (HiveRelease.FromKubernetes((string?)answer.Body?["gitVersion"]).Version != ReleaseWithoutSteps) return;
-        await Console.Error.WriteLineAsync(
-            "Warning: this cluster restarts a service also after exit code 0, and gives no lasting addresses. "
-            + "Upgrade it, or add x-hive: {job: true} to each step that must run once");
     }
 
     private async Task BuildAsync(BuildChoice choice, CancellationToken cancellation)

@@ -29,7 +29,7 @@ internal static class ImageFacts
     {
         var built = new Dictionary<string, string>();
         var known = new KnownImages { Built = built };
-        Dictionary<string, string> kept = KeptDigests.Read(live.Digests);
+        Dictionary<string, string> kept = ProjectRecord.ReadDigests(live.Record);
         if (records is null) known.KeptCopies.UnionWith(live.MountedClaims);
         foreach (ServicePlan service in written.Services)
         {

@@ -16,6 +16,9 @@ internal sealed class ImagePulls(CommandContext context, ComposeInput input, Wai
     /// <summary>No image has this program, so nothing of the image runs.</summary>
     private const string NoProgram = "/.hive/only-pull";
 
+    /// <summary>On such a pod: the name of its project.</summary>
+    private const string Label = "compose.hive.io/pulls-for";
+
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
     private static readonly string[] Failures = ["ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName"];
 
@@ -26,6 +29,9 @@ internal sealed class ImagePulls(CommandContext context, ComposeInput input, Wai
     public async Task RunAsync(IEnumerable<ServicePlan> services, LiveProject live, bool mustPull)
     {
         bool IsRenewed(ServicePlan service) => mustPull || service.Pull!.IsAlways;
+
+        // A killed apply may have left such pods.
+        foreach (Pod left in live.PodsWith(Label)) await LiveProject.DeleteAsync(context.Client, left, waits: false, cancellation);
 
         ServicePlan[] open = [.. services.Where(service => service.Pull is not null)
             .Where(service => IsRenewed(service) || !input.Images.Digests.ContainsKey(service.Name))];
@@ -122,6 +128,7 @@ internal sealed class ImagePulls(CommandContext context, ComposeInput input, Wai
             NodeSelector = model.NodeSelector,
             Affinity = node is null ? null : new() { NodeAffinity = new() { PreferredDuringSchedulingIgnoredDuringExecution = [nearby] } },
         };
-        return new Pod { Metadata = new() { GenerateName = "hive-pull-", Namespace = input.Namespace }, Spec = spec };
+        StringMap labels = StringMap.Of((Label, input.Label));
+        return new Pod { Metadata = new() { GenerateName = "hive-pull-", Namespace = input.Namespace, Labels = labels }, Spec = spec };
     }
 }

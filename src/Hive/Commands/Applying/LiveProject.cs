@@ -5,6 +5,7 @@ using Hive.Context;
 using Hive.Diagnoses;
 using Hive.Objects;
 using Hive.Objects.Yaml;
+using Hive.Transfer.Volumes;
 
 namespace Hive.Commands.Applying;
 
@@ -18,8 +19,13 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
 
     public IEnumerable<Secret> Secrets => OfServices.OfType<Secret>();
 
-    /// <summary>The map of <see cref="KeptDigests"/>. Null if there is none.</summary>
-    public ConfigMap? Digests => objects.OfType<ConfigMap>().FirstOrDefault(map => IsOwn(map) && map.Name == KeptDigests.NameOf(input));
+    /// <summary>The <see cref="ProjectRecord"/>. Null if there is none.</summary>
+    public Secret? Record => objects.OfType<Secret>().FirstOrDefault(secret => IsOwn(secret) && secret.Name == ProjectRecord.NameOf(input));
+
+    public IEnumerable<Job> UnfailedJobs => OfServices.OfType<Job>().Where(job => !HasFailed(job));
+
+    /// <summary>Returns the pods that have the project's name as the value of a label.</summary>
+    public IEnumerable<Pod> PodsWith(string label) => objects.OfType<Pod>().Where(pod => pod.Metadata.Labels.Get(label) == input.Label);
 
     public IEnumerable<string> MountedClaims =>
         OfServices.Select(ObjectReader.TemplateOf).OfType<PodTemplateSpec>().SelectMany(template => ClaimsOf(template.Spec));
@@ -80,7 +86,8 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
     /// <summary>Refuses to overwrite the objects of others. A claim that the user has prepared is welcome.</summary>
     public void CheckOwnership(Translation translation)
     {
-        foreach (HiveObject present in translation.Objects.Select(Find).OfType<HiveObject>())
+        IEnumerable<HiveObject> records = objects.OfType<Secret>().Where(secret => secret.Name == ProjectRecord.NameOf(input));
+        foreach (HiveObject present in translation.Objects.Select(Find).OfType<HiveObject>().Concat(records))
         {
             string title = $"{ObjectReader.TitleOf(present)} in the namespace {input.Namespace}";
             if (present.Metadata.DeletionTimestamp is not null) throw new RefusalException($"{title} is still being deleted");
@@ -94,30 +101,36 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
     public IEnumerable<HiveObject> Replaced(ServicePlan service) => OfService(service).Where(present =>
     {
         Manifest? wanted = service.Objects.FirstOrDefault(manifest => ReferenceEquals(Find(manifest), present));
-        if (wanted is null) return present is not (Secret or ConfigMap);
+
+        // A caller may still have the address of a former replica.
+        if (wanted is null) return present is not (Secret or ConfigMap) && !IsLastingAddress(present);
         return present switch
         {
-            Job job => job.Status.Conditions.Any(one => one is { Type: "Failed", Status: "True" }),
+            Job job => HasFailed(job),
             Service old => (old.Spec.ClusterIP == "None") != (wanted.Document["spec"]?["clusterIP"] is not null),
             _ => false,
         };
     });
 
-    /// <summary>Returns the two Services that give a running service its lasting address, or none if it has one.</summary>
-    public IEnumerable<Manifest> NewLastingAddress(ServicePlan service)
+    /// <summary>Returns the Services that give a running service its lasting addresses, or none if it has some.</summary>
+    public IEnumerable<Manifest> NewLastingAddresses(ServicePlan service)
     {
         Manifest[] services = [.. service.Objects.Where(one => one.Kind == nameof(Service))];
         Manifest names = services.Single(one => one.Name == ComposeNames.Of(service.Name));
-        string? wanted = (string?)names.Document["metadata"]?["annotations"]?[LastingAddress.Annotation];
-        bool lacksAddress = Find(names) is Service { Spec.ClusterIP: "None" } present && LastingAddress.Of(present) is null;
-        return wanted is not null && lacksAddress ? [services.Single(one => one.Name == wanted), names] : [];
+        string[] wanted = LastingAddress.Of(VolumeObjects.Read<Service>(names.Document));
+        bool lacksAddress = Find(names) is Service { Spec.ClusterIP: "None" } present && LastingAddress.Of(present).Length == 0;
+        return wanted.Length > 0 && lacksAddress ? [.. services.Where(one => wanted.Contains(one.Name)), names] : [];
     }
+
+    /// <summary>The lasting addresses that a caller in another project may have resolved.</summary>
+    public IEnumerable<HiveObject> SharedAddresses() =>
+        OfServices.OfType<Service>().Where(service => IsLastingAddress(service) && SharedNetworks.Of(service).Length > 0);
 
     /// <summary>True unless a service is missing, or is a server that has ended.</summary>
     public bool IsUp(ServicePlan service) => OfService(service).Any(one => one switch
     {
         Deployment deployment => deployment.Spec.Replicas > 0 || RestartOnFailure.IsStep(deployment.Spec.Template),
-        Job job => !job.Status.Conditions.Any(condition => condition is { Type: "Failed", Status: "True" }),
+        Job job => !HasFailed(job),
         _ => one is DaemonSet,
     });
 
@@ -188,6 +201,10 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
 
     public static PodTemplateSpec TemplateOf(ServicePlan service) =>
         HiveJson.Read<PodTemplateSpec>(HiveJson.WriteNode(service.Workload.Document["spec"]!["template"]!)).Value!;
+
+    private static bool HasFailed(Job job) => job.Status.Conditions.Any(condition => condition is { Type: "Failed", Status: "True" });
+
+    private static bool IsLastingAddress(HiveObject value) => value is Service service && LastingAddress.HasAllPorts(service);
 
     private static IEnumerable<string> ClaimsOf(PodSpec pod) =>
         pod.Volumes.Select(volume => volume.PersistentVolumeClaim?.ClaimName).OfType<string>();

@@ -38,7 +38,7 @@ internal sealed class ProjectWriter(CommandContext context, ManifestApplier appl
 
         // A service that starts early must not get the address of a pod that this apply replaces later.
         IReadOnlyList<ServicePlan> services = change.Translation.Services;
-        if (!await TryApplyOnceAsync(services.SelectMany(change.Live.NewLastingAddress))) return PassResult.Refused;
+        if (!await TryApplyOnceAsync(services.SelectMany(change.Live.NewLastingAddresses))) return PassResult.Refused;
 
         foreach (ServicePlan service in services)
         {
@@ -53,7 +53,7 @@ internal sealed class ProjectWriter(CommandContext context, ManifestApplier appl
     {
         ClaimPlacement placement = await new ProjectTrial(context, change, cancellation).PlaceClaimsAsync();
         IEnumerable<ClaimPlan> missing = change.Translation.Claims.Where(plan => change.Live.NeedsWrite(plan.Claim));
-        Manifest[] claims = [.. missing.Select(plan => ClaimFiller.Held(plan, placement, change.Input.Files))];
+        Manifest[] claims = [.. missing.Select(plan => ClaimFiller.Held(plan, placement, change.Input))];
         if (await applier.ApplyAsync(claims, cancellation) != 0) return false;
         await new ClaimFiller(context.Client, change.Input.Namespace, cancellation).FillAsync(change.Translation.Claims, placement);
         return true;

@@ -83,9 +83,10 @@ internal sealed class OneOffPod(CommandContext context, HiveObject job, WaitOpti
         }
     }
 
-    /// <summary>Returns null if the Job has no pod. It waits while no queen answers, because giving up would end the command.</summary>
+    /// <summary>Returns null if the Job has no pod. It waits for a queen until the timeout, because giving up ends the command.</summary>
     private async Task<Pod?> FindAsync()
     {
+        long start = TimeProvider.System.GetTimestamp();
         string selector = $"{ComposeNames.ServiceLabel}={job.Metadata.Labels[ComposeNames.ServiceLabel]}";
         while (true)
         {
@@ -93,7 +94,7 @@ internal sealed class OneOffPod(CommandContext context, HiveObject job, WaitOpti
             {
                 return (await _reader.ListAsync<Pod>(selector)).FirstOrDefault();
             }
-            catch (RefusalException refusal) when (refusal.IsPassing)
+            catch (RefusalException refusal) when (refusal.IsPassing && TimeProvider.System.GetElapsedTime(start) < wait.Timeout)
             {
                 await Console.Error.WriteLineAsync(TerminalText.Line($"Warning: {refusal.Message}"));
                 await Task.Delay(Pause, cancellation);

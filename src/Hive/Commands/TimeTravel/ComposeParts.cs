@@ -28,11 +28,11 @@ internal sealed class ComposeParts(SavedObject workload)
 
     public static bool IsOfParts(ApiResource resource) => Network.Concat(Files).Any(kind => IsKind(resource, kind));
 
-    /// <summary>The lasting address is left out. Callers have it, so it must stay when an older version returns.</summary>
+    /// <summary>The lasting addresses are left out. Callers have them, so they must stay when an older version returns.</summary>
     public bool Contains(SavedObject item) =>
         !item.Owners.Any()
         && Labels.All(label => item.Label(label) == workload.Label(label))
-        && item.Name != workload.Label(ComposeNames.ServiceLabel) + ComposeNames.AddressSuffix;
+        && !item.Name.StartsWith(workload.Label(ComposeNames.ServiceLabel) + ComposeNames.AddressSuffix, StringComparison.Ordinal);
 
     /// <summary>Reads the writes of present and deleted parts. A new file changes the workload too, so files are left out.</summary>
     public async Task<List<PastWrite>> ReadWritesAsync(CommandContext context, CancellationToken cancellation)

@@ -12,6 +12,7 @@ internal enum WaitGoal { Started, Ready, Serving }
 internal sealed class RolloutSurvey(CommandContext context, WaitGoal goal, CancellationToken cancellation)
 {
     private readonly PortTrial _ports = new(context.Client, cancellation);
+    private readonly FrontTrial _fronts = new(context.Client, cancellation);
     private Client.Kubernetes.ResourceCatalog? _catalog;
 
     public static bool CanJudge(WaitTarget target) => GatewayRollout.PluralOf(target) is not null || (target.ApiVersion, target.Kind)
@@ -62,7 +63,9 @@ internal sealed class RolloutSurvey(CommandContext context, WaitGoal goal, Cance
         {
             examined.Add(await ExamineAsync(state, services.FirstOrDefault(one => WaitTarget.Of(one) == state.Target), serving));
         }
-        return examined;
+        if (examined.Any(state => state.Stage != RolloutStage.Done)) return examined;
+        List<RolloutState> broken = await _fronts.FindBrokenAsync(pods, serving, services);
+        return [.. broken.UnionBy(examined, state => state.Target)];
     }
 
     private async Task<RolloutState> ExamineAsync(RolloutState state, Service? service, Pod[] pods)

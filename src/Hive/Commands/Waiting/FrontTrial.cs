@@ -1,0 +1,104 @@
+using System.Net.WebSockets;
+using System.Text;
+using Hive.Client.Kubernetes;
+using Hive.Client.Streams;
+using Hive.Compose;
+using Hive.Context;
+using Hive.Objects;
+
+namespace Hive.Commands.Waiting;
+
+/// <summary>
+/// Asks the web servers of a Compose project for their first page, as a port-forward does. A proxy that
+/// does not reach its backend is ready by all of its own checks, and answers its visitors with 502.
+/// </summary>
+internal sealed class FrontTrial(KubernetesClient client, CancellationToken cancellation)
+{
+    /// <summary>Each channel begins with the number of its port.</summary>
+    private const int NumberBytes = 2;
+
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(5);
+    private static readonly byte[] Request =
+        "GET / HTTP/1.1\r\nHost: localhost\r\nUser-Agent: hive-wait\r\nConnection: close\r\n\r\n"u8.ToArray();
+
+    /// <summary>Only these ports and programs get the request, because another protocol might take it for data.</summary>
+    private static readonly int[] HttpPorts = [80, 8000, 8080];
+    private static readonly string[] Proxies = ["nginx", "openresty", "caddy", "traefik", "httpd"];
+
+    private readonly HashSet<(string Pod, int Port)> _passed = [], _failed = [];
+
+    /// <summary>Returns a state for each Service in front of the changed pods whose server does not reach its backend.</summary>
+    /// <param name="serving">All ready pods of the namespace.</param>
+    public async Task<List<RolloutState>> FindBrokenAsync(IEnumerable<Pod> changed, Pod[] serving, IEnumerable<Service> services)
+    {
+        HashSet<string> projects = [.. changed.Select(ProjectOf).OfType<string>()];
+        List<RolloutState> broken = [];
+        foreach (Service service in services.Where(one => projects.Contains(ProjectOf(one) ?? "")))
+        {
+            if (await FindProblemAsync(service, serving) is not { } problem) continue;
+            string name = service.Metadata.Labels.Get(ComposeNames.ServiceLabel) ?? service.Name;
+            string restart = ShellCommand.Cite($"hive restart -n {service.Namespace} deploy/{name}");
+            string text = $"{problem}. Its backend may still be starting. If it has kept an old address, {restart} helps";
+            broken.Add(new RolloutState(WaitTarget.Of(service), RolloutStage.Underway, text));
+        }
+        return broken;
+    }
+
+    /// <summary>True if an answer begins with the status line of a proxy that has got no answer itself.</summary>
+    private static bool IsGatewayError(string start) => start.Split(' ') is ["HTTP/1.0" or "HTTP/1.1", "502" or "504", ..];
+
+    private static string? ProjectOf(HiveObject value) => value.Metadata.Labels.Get(ComposeNames.ProjectLabel);
+
+    private static bool IsProxy(Pod pod) =>
+        ImageReference.TryParse(pod.Spec.Containers[0].Image, out ImageReference image)
+        && Proxies.Any(name => image.Repository.Split('/')[^1].StartsWith(name, StringComparison.Ordinal));
+
+    private async Task<string?> FindProblemAsync(Service service, Pod[] serving)
+    {
+        if (service.Spec.Selector.IsEmpty) return null;
+        var selector = LabelQuery.OfPairs(service.Spec.Selector);
+        foreach (Pod pod in serving.Where(pod => selector.Matches(pod.Metadata.Labels)))
+        {
+            IEnumerable<int> ports = service.Spec.Ports.Where(port => port.Protocol == "TCP").Select(port => port.TargetPort.Int);
+            foreach (int port in ports.Where(port => HttpPorts.Contains(port) || IsProxy(pod)))
+            {
+                if (_passed.Contains((pod.Metadata.Uid, port))) continue;
+                string? problem = await AskAsync(pod, port);
+                (problem is null ? _passed : _failed).Add((pod.Metadata.Uid, port));
+                if (problem is not null) return $"the pod {pod.Name} {problem} on port {port}";
+            }
+        }
+        return null;
+    }
+
+    /// <summary>Returns null unless the backend is missing. <see cref="PortTrial"/> tells of a closed port.</summary>
+    private async Task<string?> AskAsync(Pod pod, int port)
+    {
+        string path = $"{ObjectReader.PathOf(pod)}/portforward?ports={port}";
+        (WebSocket? socket, _) = await client.OpenSocketAsync(path, "v4.channel.k8s.io", cancellation);
+        if (socket is null) return null;
+
+        await using var channels = new WebSocketChannels(socket, 2);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(AnswerTimeout);
+        byte[] start = new byte[NumberBytes + "HTTP/1.1 502".Length];
+        try
+        {
+            await channels[0].WriteAsync(Request, timeout.Token);
+            await channels[0].ReadExactlyAsync(start, timeout.Token);
+            string status = Encoding.ASCII.GetString(start.AsSpan(NumberBytes));
+            return IsGatewayError(status) ? $"answers GET / with {status.Split(' ')[1]}" : null;
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            // A proxy waits long for an address that nobody has. Another program may speak no HTTP.
+            bool speaksHttp = _failed.Contains((pod.Metadata.Uid, port)) || (IsProxy(pod) && HttpPorts.Contains(port));
+            return speaksHttp ? "does not answer GET /" : null;
+        }
+        catch (IOException)
+        {
+            // The server has closed the connection, so it speaks no plain HTTP to this caller.
+            return null;
+        }
+    }
+}

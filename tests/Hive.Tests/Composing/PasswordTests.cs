@@ -1,0 +1,110 @@
+using Hive.Compose;
+using Hive.Objects;
+using Hive.TestKit;
+using Xunit;
+using static Hive.Tests.Composing.TranslationTests;
+
+namespace Hive.Tests.Composing;
+
+/// <summary>A viewer, who reads all objects except Secrets, neither learns a password nor can test a guess.</summary>
+public sealed class PasswordTests
+{
+    private const string Variables = "--- .env\nDB_PASSWORD=summer\nWORD=summer\nPORT=8080";
+
+    [Theory]
+    [InlineData("environment: {POSTGRES_PASSWORD: summer}", "")]
+    [InlineData("environment: {URL: 'postgres://ann:summer@db'}", "")]
+    [InlineData("command: 'redis-server --requirepass ${DB_PASSWORD}'", "")]
+    [InlineData("environment: {API_TOKEN: $WORD}, entrypoint: [start, '--with=${WORD}']", "")]
+    [InlineData("healthcheck: {test: [CMD, mysqladmin, ping, '-p${DB_PASSWORD}'], start_period: 1m}", "")]
+    [InlineData("healthcheck: {test: 'ping -p${DB_PASSWORD}'}", "")]
+    [InlineData("post_start: [{command: 'login ${DB_PASSWORD}'}], pre_stop: [{command: 'logout ${DB_PASSWORD}'}]", "")]
+    [InlineData("labels: {login: 'ann:${DB_PASSWORD}'}, deploy: {labels: {other: $DB_PASSWORD}}", "")]
+    [InlineData("configs: [login]", "configs: {login: {content: 'password=${DB_PASSWORD}'}}")]
+    [InlineData("configs: [login], x-hive: {job: true}", "configs: {login: {environment: DB_PASSWORD}}")]
+    public void Password_stands_only_in_Secrets(string keys, string rest) =>
+        Assert.DoesNotContain("summer", ReadAsViewer(Web(keys, $"{rest}\n{Variables}")), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("command: 'serve --port ${PORT}'", "8080")]
+    [InlineData("environment: {DB_PASSWORD_FILE: /run/secrets/db}", "/run/secrets/db")]
+    [InlineData("environment: {KEYCLOAK_HOST: login.example}", "login.example")]
+    public void Other_values_stay_readable(string keys, string value) =>
+        Assert.Contains(value, ReadAsViewer(Web(keys, Variables)), StringComparison.Ordinal);
+
+    [Fact]
+    public async Task Hidden_health_check_gets_the_words_of_the_file()
+    {
+        const string Password = "a'b \"$HOME\" $$ $(id) `id`";
+        string escaped = Password.Replace("$", "$$", StringComparison.Ordinal).Replace("'", "''", StringComparison.Ordinal);
+        SampleProject sample = Web($"environment: {{PASSWORD: &word '{escaped}'}}, healthcheck: {{test: [CMD, printf, '<%s>', *word]}}");
+        IReadOnlyList<string> command = PodOf(sample).Containers[0].ReadinessProbe!.Exec!.Command;
+        var variables = Assert.Single(All<Secret>(sample)).Data.ToDictionary(one => one.Key, one => Text(one.Value));
+
+        ToolResult check = await Tool.RunAsync(command[0], [.. command.Skip(1)], variables);
+
+        Assert.Equal(($"<{Password}>", Password), (check.Output, variables["PASSWORD"]));
+    }
+
+    [Fact]
+    public void Health_check_that_may_lack_a_shell_stays_and_gives_a_warning()
+    {
+        SampleProject sample = Web("healthcheck: {test: [CMD, /app, check, $DB_PASSWORD]}", Variables);
+
+        Assert.Equal(["/app", "check", "summer"], PodOf(sample).Containers[0].ReadinessProbe!.Exec!.Command);
+        Assert.Contains("see its password", Assert.Single(sample.Remarks.InOrder).Text, StringComparison.Ordinal);
+    }
+
+    /// <summary>Version 0.3.0 has given the Job this name.</summary>
+    [Fact]
+    public void Job_of_an_earlier_release_keeps_its_name_and_does_not_run_again()
+    {
+        const string Name = "web-756c39fe";
+        SampleProject sample = Web(
+            "command: 'import ${DB_PASSWORD}', volumes: [./rows:/rows:ro], networks: [edge], x-hive: {job: true}",
+            $"networks: {{edge: {{external: true}}}}\n--- rows/a\nrow\n{Variables}");
+        Assert.NotEqual(Name, Assert.Single(All<Job>(sample)).Name);
+
+        sample.Secrets = KnownSecrets.None with { PresentJobs = new HashSet<string> { Name } };
+
+        Assert.Equal(Name, Assert.Single(All<Job>(sample)).Name);
+    }
+
+    [Fact]
+    public void Name_of_a_pushed_folder_cannot_be_computed_from_a_guess()
+    {
+        static string ImageWith(byte salt)
+        {
+            SampleProject sample = Web("volumes: [./site:/www:ro]", $"--- site/photo\n{new string('a', 200_000)}");
+            sample.Secrets = new KnownSecrets([], [salt]);
+            return Assert.Single(PodOf(sample).Volumes).Image!.Reference;
+        }
+
+        Assert.NotEqual(ImageWith(salt: 1), ImageWith(salt: 2));
+    }
+
+    [Fact]
+    public void Name_of_a_Secret_cannot_be_computed_from_a_guess_and_stays_with_its_content()
+    {
+        static Secret SecretOf(string password, byte salt, params Secret[] present)
+        {
+            SampleProject sample = Web("env_file: file", $"--- file\nPASSWORD={password}");
+            sample.Secrets = new KnownSecrets(present, [salt]);
+            return Assert.Single(All<Secret>(sample));
+        }
+        Secret first = SecretOf("summer", salt: 1);
+
+        Assert.NotEqual(first.Name, SecretOf("summer", salt: 2).Name);
+        Assert.Equal(first.Name, SecretOf("summer", salt: 2, first).Name);
+        Assert.NotEqual(first.Name, SecretOf("winter", salt: 2, first).Name);
+    }
+
+    private static string Text(Bytes value) => System.Text.Encoding.UTF8.GetString(value.Span);
+
+    private static string ReadAsViewer(SampleProject sample)
+    {
+        Translation? translation = sample.Translate();
+        Assert.True(translation is not null, string.Join('\n', sample.Remarks.InOrder));
+        return string.Concat(translation.Objects.Where(one => one.Kind != nameof(Secret)).Select(one => one.Document.ToJsonString()));
+    }
+}
