@@ -8,7 +8,7 @@ namespace Hive.EndToEnd.Composing.Lives;
 internal sealed class DockerHost(Machine machine, string compose, SiteProject project) : IProjectHost
 {
     /// <summary>The servers without the key <c>restart</c>. Hive brings them back, and under Docker the owner does.</summary>
-    private const string ServersWithoutRestart = "$(docker ps -aq --filter status=exited --filter name='db|php|writer|reader')";
+    private const string ServersWithoutRestart = "$(docker ps -aq --filter status=exited --filter name='db|maria|php|writer|reader')";
 
     public string Name => "Docker";
 
@@ -22,7 +22,10 @@ internal sealed class DockerHost(Machine machine, string compose, SiteProject pr
         Engines.Install(machine, Runtime.Docker, plainRegistry: registry);
         await machine.StartAsync();
         await UntilEngineAnswersAsync();
+        (await machine.RunAsync("docker network create edge")).Must();
     }
+
+    public Task StartProxyAsync() => RunAsync($"cd {project.ProxyFolder}; {compose} up --detach");
 
     public async Task UpAsync(bool pulls)
     {
@@ -50,7 +53,7 @@ internal sealed class DockerHost(Machine machine, string compose, SiteProject pr
     public Task DrainAsync() => Task.CompletedTask;
 
     /// <summary>A new container usually gets the address of the old one. A judge must not depend on that.</summary>
-    private Task ReloadNginxAsync() => RunAsync("docker restart --time 0 site-web-1");
+    private Task ReloadNginxAsync() => RunAsync("docker restart --time 0 site-web-1 $(docker ps -aq --filter name=proxy-front)");
 
     /// <summary>dockerd opens its socket early, and answers a call there when it has started.</summary>
     private async Task UntilEngineAnswersAsync()

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Hive.EndToEnd.Suites;
 using Hive.TestKit;
@@ -8,9 +9,12 @@ namespace Hive.EndToEnd.Composing.Lives;
 /// <summary>The project on a cluster. Its owner restarts no service, and follows only the commands that Hive prints.</summary>
 internal sealed partial class HiveHost(Rack rack, SiteProject project, BedContext context) : IProjectHost
 {
+    /// <summary>A machine that is off, so that the visitor calls another one.</summary>
+    private Machine? _avoided;
+
     public string Name => "Hive";
 
-    public string Address => Site.Address(rack.Machines[0].Number);
+    public string Address => Site.Address(rack.Machines.First(machine => machine != _avoided).Number);
 
     public bool PromisesReadiness => true;
 
@@ -25,6 +29,8 @@ internal sealed partial class HiveHost(Rack rack, SiteProject project, BedContex
         }
         result.Must();
     }
+
+    public async Task StartProxyAsync() => (await TypeAsync($"apply -f {project.ProxyFolder} --wait --settle 2s --timeout 2m")).Must();
 
     public async Task DownAsync() => (await TypeAsync($"delete -f {project.Folder}")).Must();
 
@@ -48,12 +54,47 @@ internal sealed partial class HiveHost(Rack rack, SiteProject project, BedContex
         (await TypeAsync($"node uncordon {machine.Node}")).Must();
     }
 
+    /// <summary>Cuts the power of the backend's machine. It stays off during <paramref name="judge"/>, unless it has a volume.</summary>
+    public async Task LoseBackendAsync(Func<Task> judge)
+    {
+        string[] holders = await ListAsync("persistentvolumes", "{..nodeAffinity..values[*]}");
+        Machine first = await FindBackendAsync();
+        if (holders.Contains(first.Node)) await DrainAsync();
+        Machine lost = await FindBackendAsync();
+        _avoided = lost;
+        rack.View.Avoid(lost.Number);
+        await lost.SufferAsync(Trouble.PowerOff, holders.Contains(lost.Node) ? () => Task.CompletedTask : judge);
+        await Wait.UntilAsync(rack.View.NodesProblemAsync, context.Cancellation);
+        _avoided = null;
+    }
+
+    /// <summary>Returns all that the role <c>view</c> can read in the project's namespace.</summary>
+    public async Task<string> ReadAsViewerAsync()
+    {
+        string kinds = "deployments,jobs,pods,services,configmaps,pvc,networkpolicies,events";
+
+        // The ReplicaSets of an earlier release stay as they are, for a rollback.
+        if (!context.Call.Has(LivesSuite.Release)) kinds += ",replicasets";
+        return (await rack.KubectlAsync(null, "get", kinds, "-n", "site", "-o", "json")).Must().Output;
+    }
+
     private async Task<Machine> FindBackendAsync()
     {
-        string[] words = ["get", "pods", "-n", "site", "-l", "compose.hive.io/service=php", "-o", "jsonpath={.items[0].spec.nodeName}"];
-        string node = (await rack.KubectlAsync(null, words)).Must().Output;
-        return rack.Machines.Single(machine => machine.Node == node);
+        string[] nodes = [];
+        async Task<string?> FindAsync()
+        {
+            JsonNode? pods = await rack.View.GetAsync("/api/v1/namespaces/site/pods?labelSelector=compose.hive.io/service=php");
+            var running = (pods?.Items() ?? []).Where(pod => pod.IsReady() && pod["metadata"]!["deletionTimestamp"] is null);
+            nodes = [.. running.Select(pod => $"{pod["spec"]!["nodeName"]}")];
+            return nodes.Length > 0 ? null : "no backend is ready";
+        }
+
+        await Wait.UntilAsync(FindAsync, context.Cancellation);
+        return rack.Machines.Single(machine => machine.Node == nodes[0]);
     }
+
+    private async Task<string[]> ListAsync(string kind, string path) =>
+        (await rack.KubectlAsync(null, "get", kind, "-o", $"jsonpath={path}")).Must().Output.Split(' ');
 
     private async Task<ToolResult> TypeAsync(string line)
     {

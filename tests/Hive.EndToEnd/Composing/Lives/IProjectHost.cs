@@ -13,6 +13,9 @@ internal interface IProjectHost
 
     Task UpAsync(bool pulls);
 
+    /// <summary>Starts the second project.</summary>
+    Task StartProxyAsync();
+
     Task DownAsync();
 
     /// <summary>Makes the backend end with an error.</summary>

@@ -32,16 +32,24 @@ internal sealed class LivesRun : TestBed
         _project = new SiteProject(Path.Combine(_home.FullName, "site"), Registry);
         RackOptions options = context.Call.RackOptions(context.Logs) with
         {
-            Settings = [("registryMirrors", $"{Registry}=http://{Registry}")],
+            Settings = [("registryMirrors", $"{Registry}=http://{Registry}"), ("evictAfter", "10s")],
             DiskMebibytes = DiskMebibytes,
             HasTrueClocks = true,
             PlainRegistry = Registry,
         };
+        if (context.Call.Get(LivesSuite.Release) is { } release)
+        {
+            File.CreateSymbolicLink(ProgramLink, release);
+            options = options with { Program = ProgramLink };
+        }
         _rack = new Rack(options, context.Say);
         _hive = new HiveHost(_rack, _project, context);
     }
 
     private Caller Visitor => _visitor!;
+
+    /// <summary>The program of all machines and of the owner, if the life begins with an earlier release.</summary>
+    private string ProgramLink => Path.Combine(_home.FullName, "hive");
 
     public override async Task StartAsync()
     {
@@ -53,8 +61,10 @@ internal sealed class LivesRun : TestBed
         if (_context.Call.Get(LivesSuite.Compose) is { } compose) await StartDockerAsync(compose);
         _hosts.Add(_hive);
         await Wait.UntilAsync(_rack.View.NodesProblemAsync, _context.Cancellation);
-        await UpAsync(_ => { });
+        bool beginsEarlier = _context.Call.Has(LivesSuite.Release);
+        await UpAsync(project => project.HasPhoto = beginsEarlier);
         await JudgeAsync();
+        if (beginsEarlier) await UpgradeAsync();
     }
 
     public override async Task<Shortfall[]> PlayAsync(Round round)
@@ -96,13 +106,28 @@ internal sealed class LivesRun : TestBed
         Assert.True(failures.Count == 0, $"the new version has cost {failures.Count} requests: {failures.FirstOrDefault()}");
     }
 
-    public async Task ShipAsync(bool isSameTag)
+    public async Task ShipAsync(Shipment way)
     {
         int version = ++_builtImages;
-        int tag = isSameTag ? _project.Tag : version;
+        int tag = way == Shipment.NewTag ? version : _project.Tag;
         await PublishAsync($"app:{tag}", version);
-        await ReplaceBackendAsync(project => (project.Tag, project.Image) = (tag, version), pulls: isSameTag);
+        _project.PullsAlways = way == Shipment.PullPolicy;
+        await ReplaceBackendAsync(project => (project.Tag, project.Image) = (tag, version), pulls: way == Shipment.Pull);
+        _project.PullsAlways = false;
     }
+
+    public async Task AddProxyAsync()
+    {
+        await UpAsync(project => project.IsShared = true);
+        await OnEachHostAsync(host => host.StartProxyAsync());
+        _project.HasProxy = true;
+    }
+
+    /// <summary>Docker has no other machine, so only Hive is asked.</summary>
+    public Task LoseBackendAsync() =>
+        _hive.LoseBackendAsync(() => Wait.UntilAsync(() => FindProblemAsync(_hive, countsRuns: true), _context.Cancellation, Patience));
+
+    public async Task ViewAsync() => Assert.DoesNotContain("$ame", await _hive.ReadAsViewerAsync(), StringComparison.Ordinal);
 
     /// <summary>The registry first gets a newer image under the same tag, which a pod on another node must not take.</summary>
     public async Task DrainAsync()
@@ -140,6 +165,21 @@ internal sealed class LivesRun : TestBed
     }
 
     private static string StateUrl(IProjectHost host) => $"http://{host.Address}:{SiteProject.WebPort}/state";
+
+    /// <summary>The site must serve after the upgrade, and after its next apply.</summary>
+    private async Task UpgradeAsync()
+    {
+        File.Delete(ProgramLink);
+        File.CreateSymbolicLink(ProgramLink, Tool.Hive);
+        foreach (Machine machine in _rack.Machines)
+        {
+            await machine.SufferAsync(Trouble.QueenStopped, () => machine.SufferAsync(Trouble.DroneStopped, () => Task.CompletedTask));
+            await Wait.UntilAsync(_rack.View.QueensProblemAsync, _context.Cancellation);
+        }
+        await JudgeAsync();
+        await UpAsync(_ => { });
+        await JudgeAsync();
+    }
 
     /// <summary>Each round ends with an order, which all later rounds must find.</summary>
     private async Task JudgeAsync()

@@ -3,14 +3,21 @@ using Hive.EndToEnd.Suites;
 
 namespace Hive.EndToEnd.Composing.Lives;
 
+/// <summary>How a new image of the backend gets to its machines.</summary>
+internal enum Shipment { NewTag, Pull, PullPolicy }
+
 internal sealed record LifeStep(string Name, Func<LivesRun, Task> RunAsync) : Step(Name)
 {
     public static IReadOnlyList<LifeStep> All { get; } =
     [
         new("same-files", run => run.UpAsync(_ => { })),
         new("variable", run => run.ReplaceBackendAsync(project => project.Variable++)),
-        new("new-tag", run => run.ShipAsync(isSameTag: false)),
-        new("pull", run => run.ShipAsync(isSameTag: true)),
+        new("new-tag", run => run.ShipAsync(Shipment.NewTag)),
+        new("pull", run => run.ShipAsync(Shipment.Pull)),
+        new("pull-policy", run => run.ShipAsync(Shipment.PullPolicy)),
+        new("replicas", run => run.UpAsync(project => project.Replicas = (project.Replicas % 3) + 1)),
+        new("proxy", run => run.AddProxyAsync()),
+        new("viewer", run => run.ViewAsync()),
         new("page", run => run.UpAsync(project => project.Page++)),
         new("photo", run => run.UpAsync(project => project.HasPhoto = true)),
         new("one-off", run => run.UpAsync(project => project.HasSeed = true)),
@@ -19,6 +26,7 @@ internal sealed record LifeStep(string Name, Func<LivesRun, Task> RunAsync) : St
         new("share", run => run.UpAsync(project => project.SharesDumps = project.Writer is not null)),
         new("crash", run => run.OnEachHostAsync(host => host.CrashAsync())),
         new("reboot", run => run.OnEachHostAsync(host => host.RebootAsync())),
+        new("lose-node", run => run.LoseBackendAsync()),
         new("drain", run => run.DrainAsync()),
         new("down-and-up", run => run.DownAndUpAsync()),
     ];
@@ -42,12 +50,17 @@ internal sealed class LivesSuite() : SeededSuite("lives", "a Compose project thr
 {
     public static readonly Option<string> Compose = SuiteOptions.Program("--compose", "Docker Compose, which then runs the project too");
 
+    public static readonly Option<string> Release = SuiteOptions.Program("--release", "an earlier Hive, which applies the first version");
+
     public override IReadOnlyList<Step> Steps => LifeStep.All;
 
     public override string[] Programs =>
-        ["runc", "docker-registry", "skopeo", "/usr/sbin/nginx", "/usr/sbin/php-fpm8.2", "redis-server", "/usr/lib/postgresql"];
+    [
+        "runc", "docker-registry", "skopeo", "/usr/sbin/nginx", "/usr/sbin/php-fpm8.2", "redis-server", "/usr/lib/postgresql",
+        "/usr/sbin/mariadbd",
+    ];
 
-    public override Option[] Settings => [SuiteOptions.Runtime, Compose];
+    public override Option[] Settings => [SuiteOptions.Runtime, Compose, Release];
 
     public override TestBed CreateBed(BedContext context) => new LivesRun(context);
 }

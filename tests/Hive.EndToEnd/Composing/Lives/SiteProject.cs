@@ -5,7 +5,10 @@ namespace Hive.EndToEnd.Composing.Lives;
 /// <summary>The files of the project as its owner changes them, and the answers that its visitor must get.</summary>
 internal sealed class SiteProject(string folder, string registry)
 {
-    public const int WebPort = 8081, ReaderPort = 8082;
+    public const int WebPort = 8081, ReaderPort = 8082, ProxyPort = 8083;
+
+    /// <summary>It stands in a command and in a health check, and has characters that a shell or a node might replace.</summary>
+    public const string Password = "se$$ame $(HOME)";
 
     /// <summary>More than a Secret takes.</summary>
     private const int PhotoBytes = 200_000;
@@ -29,9 +32,46 @@ internal sealed class SiteProject(string folder, string registry)
         }
         """;
 
+    /// <summary>A second project, whose nginx reaches the site through a shared network.</summary>
+    private const string ProxyFile = """
+        name: proxy
+        services:
+          front:
+            image: REGISTRY/programs:1
+            command: [nginx, -c, /settings/nginx.conf]
+            restart: unless-stopped
+            ports: ["8083:80"]
+            volumes: ["./settings:/settings:ro"]
+            networks: [edge]
+        networks: {edge: {external: true}}
+        """;
+
+    private const string SharedNetwork = "{services: {web: {networks: [default, edge]}}, networks: {edge: {external: true}}}";
+
+    private const string ProxySettings = """
+        daemon off;
+        user site;
+        pid /tmp/nginx.pid;
+        events {}
+        http { server { location / { proxy_connect_timeout 3s; proxy_pass http://web; } } }
+        """;
+
     public static string Sources { get; } = Path.Combine(Tool.Repository, "tests", "Hive.EndToEnd", "Composing", "Lives");
 
     public string Folder => folder;
+
+    public string ProxyFolder => Path.Combine(folder, "..", "proxy");
+
+    /// <summary>True if the site is on the shared network.</summary>
+    public bool IsShared { get; set; }
+
+    /// <summary>True if the project <c>proxy</c> runs.</summary>
+    public bool HasProxy { get; set; }
+
+    /// <summary>The number of the backend's replicas.</summary>
+    public int Replicas { get; set; } = 1;
+
+    public bool PullsAlways { get; set; }
 
     /// <summary>The tag of the backend's image.</summary>
     public int Tag { get; set; } = 1;
@@ -63,7 +103,7 @@ internal sealed class SiteProject(string folder, string registry)
     public int Runs { get; set; }
 
     /// <summary>The part of <see cref="State"/> that must be right as soon as a command has said "Ready.".</summary>
-    public string StateWithoutRuns => $"image {Image}, variable {Variable}, cache +PONG, orders {Orders}";
+    public string StateWithoutRuns => $"image {Image}, variable {Variable}, cache +OK, orders {Orders} and {Orders}";
 
     public string State => $"{StateWithoutRuns}, runs {Runs}";
 
@@ -71,6 +111,7 @@ internal sealed class SiteProject(string folder, string registry)
     public IEnumerable<(string Place, string Text)> Files()
     {
         yield return ($"{WebPort}/index.html", $"page {Page}");
+        if (HasProxy) yield return ($"{ProxyPort}/index.html", $"page {Page}");
         if (Writer is null) yield break;
         yield return ($"{ReaderPort}/shared/first", "writer");
         yield return ($"{ReaderPort}/copied/note", "copied");
@@ -79,8 +120,19 @@ internal sealed class SiteProject(string folder, string registry)
     public void Save()
     {
         Write("compose.yaml", File.ReadAllText(Path.Combine(Sources, "compose.yaml")));
-        Write("compose.override.yaml", Writer is null ? "services: {}" : DescribeWriterAndReader());
-        Write(".env", $"COMPOSE_PROFILES={(HasSeed ? "seeded" : "")}\nREGISTRY={registry}\nTAG={Tag}\nVARIABLE={Variable}\n");
+        string[] additions = [Writer is null ? "services: {}" : DescribeWriterAndReader(), IsShared ? SharedNetwork : "services: {}"];
+        Write("compose.override.yaml", string.Join("\n---\n", additions));
+        Write(".env", $"""
+            COMPOSE_PROFILES={(HasSeed ? "seeded" : "")}
+            REGISTRY={registry}
+            TAG={Tag}
+            VARIABLE={Variable}
+            REPLICAS={Replicas}
+            PULL_POLICY={(PullsAlways ? "always" : "missing")}
+            CACHE_PASSWORD='{Password}'
+            """);
+        Write("../proxy/compose.yaml", ProxyFile.Replace("REGISTRY", registry, StringComparison.Ordinal));
+        Write("../proxy/settings/nginx.conf", ProxySettings);
         Write("settings/nginx.conf", NginxSettings);
         Write("site/index.html", $"page {Page}");
         if (HasPhoto) Write("site/photo", new string('x', PhotoBytes));

@@ -10,12 +10,15 @@ services:
     depends_on: [php]
   php:
     image: ${REGISTRY}/app:${TAG}
-    command: [php-fpm8.2, -F, -n, -y, /app/php-fpm.conf, -d, extension=pgsql]
-    environment: {VARIABLE: "${VARIABLE}"}
+    command: [php-fpm8.2, -F, -n, -y, /app/php-fpm.conf, -d, extension=pgsql, -d, extension=mysqlnd, -d, extension=mysqli]
+    pull_policy: ${PULL_POLICY}
+    scale: ${REPLICAS}
+    environment: {VARIABLE: "${VARIABLE}", CACHE_PASSWORD: "${CACHE_PASSWORD}"}
     healthcheck: {test: "netstat -ltn | grep -q :9000", interval: 1s}
     depends_on:
       db: {condition: service_healthy}
-      cache: {condition: service_started}
+      maria: {condition: service_healthy}
+      cache: {condition: service_healthy}
   db:
     image: ${REGISTRY}/programs:1
     user: "999"
@@ -34,9 +37,27 @@ services:
         exec postgres -D /data/db -h '*' -k /tmp
     healthcheck: {test: pg_isready -h 127.0.0.1, interval: 2s}
     volumes: ["data:/data"]
+  maria:
+    image: ${REGISTRY}/programs:1
+    user: "999"
+    command:
+      - sh
+      - -ec
+      - |
+        server='mariadbd --no-defaults --datadir=/data/maria --skip-grant-tables --innodb-log-file-size=4M --innodb-buffer-pool-size=16M'
+        [ -e /data/maria/ready ] || {
+          mkdir -p /data/maria
+          printf 'create database shop;\ncreate table shop.orders (n int);\n' | $$server --bootstrap
+          : >/data/maria/ready
+          sync
+        }
+        exec $$server --socket=/tmp/maria --skip-name-resolve
+    healthcheck: {test: "netstat -ltn | grep -q :3306", interval: 2s}
+    volumes: ["data:/data"]
   cache:
     image: ${REGISTRY}/programs:1
-    command: [redis-server, --protected-mode, "no", --save, ""]
+    command: [redis-server, --requirepass, "${CACHE_PASSWORD}", --save, ""]
+    healthcheck: {test: [CMD, redis-cli, -e, -a, "${CACHE_PASSWORD}", ping], interval: 2s}
     restart: always
   seed:
     image: ${REGISTRY}/programs:1
