@@ -17,7 +17,7 @@ public static class ComposeNames
     /// <summary>On a claim: the digest of the path that was copied into it.</summary>
     public const string CopiedAnnotation = "compose.hive.io/copied";
 
-    /// <summary>Follows a service's name in those of its <see cref="LastingAddress"/> Services. A number may follow.</summary>
+    /// <summary>As in the Services <c>web-lasting-address</c> and <c>web-lasting-address-2</c>.</summary>
     public const string AddressSuffix = "-lasting-address";
 
     internal const string GroupLabel = "compose.hive.io/volumes", HostnameLabel = "kubernetes.io/hostname";

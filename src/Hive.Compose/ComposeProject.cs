@@ -34,10 +34,6 @@ public sealed class ComposeProject
             Consistency.Check(Document, service);
             AddEnvFiles(service, remarks);
         }
-        foreach (Element variable in services.Entries.SelectMany(service => service.EntriesOf("environment")))
-        {
-            Passwords.Note(variable.Key, variable.Scalar);
-        }
         Services = Consistency.StartOrder(services);
     }
 
@@ -57,8 +53,6 @@ public sealed class ComposeProject
 
     internal Element Document { get; }
 
-    internal Passwords Passwords { get; } = new();
-
     /// <summary>Reads a project. Returns null if a remark stops it.</summary>
     public static ComposeProject? Read(ComposeRequest request, Remarks remarks)
     {
@@ -76,12 +70,7 @@ public sealed class ComposeProject
     /// <summary>The project in the shape of <c>docker compose config</c>, with every value as a text.</summary>
     public JsonObject ToJson() => Document.ToJson()!.AsObject();
 
-    internal string? LookUp(string variable)
-    {
-        string? value = variable == NameVariable ? Name : _variables.LookUp(variable);
-        Passwords.Note(variable, value);
-        return value;
-    }
+    internal string? LookUp(string variable) => variable == NameVariable ? Name : _variables.LookUp(variable);
 
     private string ChooseName(IReadOnlyList<ComposeSource> sources, Remarks remarks)
     {

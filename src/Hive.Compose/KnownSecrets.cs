@@ -14,9 +14,6 @@ public sealed record KnownSecrets(IReadOnlyList<Secret> Present, byte[] Salt)
     /// <summary>Without a cluster, the names follow from the content alone, so that the same files give the same manifests.</summary>
     public static KnownSecrets None { get; } = new([], []);
 
-    /// <summary>The names of the project's Jobs that have not failed. They keep their passwords where they are.</summary>
-    public IReadOnlySet<string> PresentJobs { get; init; } = new HashSet<string>();
-
     /// <summary>Returns a digest that only a reader of the salt can compare with files.</summary>
     public string Conceal(string digest) => Convert.ToHexStringLower(HMACSHA256.HashData(Salt, Encoding.UTF8.GetBytes(digest)));
 

@@ -6,6 +6,9 @@ namespace Hive.Compose;
 /// <param name="Id">Sets its objects apart from those of other runs.</param>
 public sealed record OneOff(string Service, IReadOnlyList<string> Command, string Id)
 {
+    /// <summary>Marks its Job, so that an apply does not take it for a former service while it runs.</summary>
+    public const string Annotation = "compose.hive.io/one-off";
+
     /// <summary>With these keys it would take the calls of the service, or live on.</summary>
     private static readonly string[] DroppedKeys =
         ["ports", "expose", "container_name", "hostname", "healthcheck", "restart", "scale", "profiles", "stdin_open", "tty"];

@@ -6,15 +6,18 @@ namespace Hive.Compose;
 public static class Translator
 {
     /// <summary>Translates all services. Returns null if a remark stops the project.</summary>
+    /// <param name="presentJobs">The names of the project's Jobs that have not failed.</param>
     public static Translation? Translate(
-        ComposeProject project, string @namespace, KnownImages images, KnownSecrets secrets, Remarks remarks)
+        ComposeProject project, string @namespace, KnownImages images, KnownSecrets secrets, IReadOnlyCollection<string> presentJobs,
+        Remarks remarks)
     {
         Element document = project.Document.Copy();
         while (true)
         {
             try
             {
-                Translation translation = Translate(new ProjectScope(project, document, @namespace, images, secrets, remarks));
+                var scope = new ProjectScope(project, document, @namespace, images, secrets, remarks) { PresentJobs = presentJobs };
+                Translation translation = Translate(scope);
                 return remarks.Stops ? null : translation;
             }
             catch (ComposeException mistake)

@@ -9,7 +9,7 @@ internal static class NameResolution
             .Select(name => name.ToLowerInvariant())
             .Except([service.Name])
             .Order(StringComparer.Ordinal)];
-        StringMap annotations = NoteSharedNetworks(service);
+        StringMap annotations = NetworkAnnotationsOf(service);
         if (aliases.Length > 0) annotations = annotations.With(DnsAliases.Annotation, string.Join(',', aliases));
         if (aliases.Length > DnsAliases.Most) throw service.Source.Mistake($"has more than {DnsAliases.Most} aliases");
         string[] addresses = AddLastingAddresses(service);
@@ -42,7 +42,7 @@ internal static class NameResolution
         List<string> names = [];
         for (int number = 1; number <= count; number++)
         {
-            StringMap annotations = NoteSharedNetworks(service).With(LastingAddress.AllPortsAnnotation, "true");
+            StringMap annotations = NetworkAnnotationsOf(service).With(LastingAddress.AllPortsAnnotation, "true");
             if (count > 1) annotations = annotations.With(LastingAddress.ShareAnnotation, $"{number}/{count}");
             string name = service.Name + ComposeNames.AddressSuffix + (number > 1 ? $"-{number}" : "");
             service.Add(name, new Service { Metadata = new() { Annotations = annotations }, Spec = spec });
@@ -51,7 +51,7 @@ internal static class NameResolution
         return [.. names];
     }
 
-    private static StringMap NoteSharedNetworks(ServiceScope service)
+    private static StringMap NetworkAnnotationsOf(ServiceScope service)
     {
         string[] shared = Isolation.SharedNetworksOf(service);
         return shared.Length == 0 ? StringMap.Empty : StringMap.Of((SharedNetworks.Annotation, string.Join(',', shared)));

@@ -30,6 +30,9 @@ internal sealed record Element(SourceLine Place)
     /// <summary>True if the text comes from a variable or a file of variables, and so may be a secret.</summary>
     public bool IsFromVariable { get; init; }
 
+    /// <summary>True if the text names a variable that is a password by its name, also if the default is used.</summary>
+    public bool HasPassword { get; init; }
+
     public bool IsRead { get; private set; }
 
     /// <summary>The keys that were looked for. One of them may be what a misspelt key means.</summary>
@@ -101,7 +104,8 @@ internal sealed record Element(SourceLine Place)
     /// <summary>The mapping of a key, which is added if it is missing.</summary>
     public Element Section(string key) => this[key] ?? Set(key, NewMapping()).Require(key);
 
-    public Element NewText(string? text) => new(Place) { Key = Key, Scalar = text, IsFromVariable = IsFromVariable };
+    public Element NewText(string? text) =>
+        new(Place) { Key = Key, Scalar = text, IsFromVariable = IsFromVariable, HasPassword = HasPassword };
 
     public Element NewList(IEnumerable<Element> items) => new(Place) { Key = Key, Sequence = [.. items] };
 

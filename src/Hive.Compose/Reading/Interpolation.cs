@@ -8,14 +8,14 @@ internal sealed class Interpolation(Func<string, string?> lookUp, Remarks remark
     /// <summary>Variables that repeat each other would grow without these limits.</summary>
     private const int MostDepth = 32, MostCharacters = 1 << 20;
 
-    private int _valuesUsed;
+    private int _valuesUsed, _passwordsNamed;
 
     public Element Apply(Element document) => document.Copy(element =>
     {
         if (element.Scalar is not { } text) return element;
-        int before = _valuesUsed;
+        (int values, int passwords) = (_valuesUsed, _passwordsNamed);
         string expanded = Expand(text, element.Place);
-        return element with { Scalar = expanded, IsFromVariable = _valuesUsed > before };
+        return element with { Scalar = expanded, IsFromVariable = _valuesUsed > values, HasPassword = _passwordsNamed > passwords };
     });
 
     public string Expand(ReadOnlySpan<char> text, SourceLine place, int depth = 0)
@@ -53,6 +53,7 @@ internal sealed class Interpolation(Func<string, string?> lookUp, Remarks remark
         if (name.Length == 0) throw Malformed(place);
         ReadOnlySpan<char> rest = text[name.Length..];
         if (rest.IsEmpty) return ValueOf(name, place);
+        if (Passwords.IsName(name)) _passwordsNamed++;
 
         bool needsContent = rest[0] == ':';
         if (needsContent) rest = rest[1..];
@@ -69,6 +70,7 @@ internal sealed class Interpolation(Func<string, string?> lookUp, Remarks remark
 
     private string ValueOf(string name, SourceLine place)
     {
+        if (Passwords.IsName(name)) _passwordsNamed++;
         string? value = lookUp(name);
         if (value is null) remarks.Warn(place, $"the variable {name} is not set, so it is empty");
         else _valuesUsed++;

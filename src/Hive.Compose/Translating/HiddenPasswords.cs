@@ -5,99 +5,108 @@ using Hive.Objects.Yaml;
 namespace Hive.Compose;
 
 /// <summary>
-/// Moves the passwords of a finished pod into a Secret, because more users may read a pod. A command then
-/// gets them through variables of the container.
+/// Moves the passwords of a finished pod into Secrets, because more users may read a pod. A command with
+/// a password is hidden as a whole, so that the place of a hidden word gives no hint.
 /// </summary>
 internal sealed class HiddenPasswords(ServiceScope service)
 {
-    private const string Shell = "/bin/sh";
+    private readonly Passwords _passwords = new(service.Source);
 
-    /// <summary>The values for the Secret, by the names of their variables.</summary>
-    private readonly SortedDictionary<string, string> _hidden = new(StringComparer.Ordinal);
+    /// <summary>The container's further variables, whose values are in Secrets.</summary>
+    private readonly List<EnvVar> _added = [];
 
-    private Passwords Known => service.Project.Source.Passwords;
-
-    public PodTemplateSpec TakeOutOf(PodTemplateSpec template)
+    /// <summary>Adds the Secrets to the service's objects, and removes the ConfigMaps that they replace.</summary>
+    public PodSpec MoveOutOf(PodSpec pod)
     {
-        Container container = template.Spec.Containers.Single();
-        EnvVar[] readable = [.. container.Env.Where(variable => !IsPassword(variable))];
-        foreach (EnvVar variable in container.Env.Except(readable)) _hidden[variable.Name] = Programs.Plain(variable.Value);
+        Container container = pod.Containers.Single();
+        EnvVar[] readable = HideVariables(container.Env);
+        string[] entrypoint = HideWords(container.Command, "entrypoint");
+        string[] arguments = HideWords(container.Args, "command");
+        Probe? readiness = HideProbe(container.ReadinessProbe), startup = HideProbe(container.StartupProbe);
+        Lifecycle? hooks = HideHooks(container.Lifecycle);
+        Volume[] volumes = HideConfigs(pod.Volumes);
         container = container with
         {
-            Command = [.. container.Command.Select((word, index) => HideWord(word, $"HIVE_ENTRYPOINT_{index}"))],
-            Args = [.. container.Args.Select((word, index) => HideWord(word, $"HIVE_COMMAND_{index}"))],
-            ReadinessProbe = Hide(container.ReadinessProbe),
-            StartupProbe = Hide(container.StartupProbe),
-            Lifecycle = Hide(container.Lifecycle),
+            Env = [.. readable, .. _added.DistinctBy(variable => variable.Name)],
+            Command = entrypoint,
+            Args = arguments,
+            ReadinessProbe = readiness,
+            StartupProbe = startup,
+            Lifecycle = hooks,
         };
-        container = container with { Env = [.. readable, .. StoreHidden()] };
-        PodSpec pod = template.Spec with { Containers = [container], Volumes = HideConfigs(template.Spec.Volumes) };
-        return new() { Metadata = DropFrom(template.Metadata), Spec = pod };
+        return pod with { Containers = [container], Volumes = volumes };
     }
 
-    /// <summary>Leaves out the labels that have got a password from a variable. No program on a node reads labels.</summary>
+    /// <summary>Leaves out the labels that get a password from a variable. No program on a node reads labels.</summary>
     public ObjectMeta DropFrom(ObjectMeta metadata)
     {
+        bool HasPassword(Element label) => label.HasPassword || (label.IsFromVariable && _passwords.AreIn(label));
+
         IEnumerable<Element> ofDeploy = service["deploy"]?.EntriesOf("labels") ?? [];
         Element[] labels = [.. service.Source.EntriesOf("labels"), .. service.Source.EntriesOf("annotations"), .. ofDeploy];
-        Element[] dropped = [.. labels.Where(label => label is { IsFromVariable: true, Scalar: { } text } && Known.AreIn(text))];
+        Element[] dropped = [.. labels.Where(HasPassword)];
         foreach (Element label in dropped) service.Remarks.Warn(label, "is dropped, because all who may read pods would see its password");
         var kept = metadata.Annotations.Where(annotation => dropped.All(label => label.Key != annotation.Key));
         return metadata with { Annotations = StringMap.FromPairs(kept) };
     }
 
-    private static string Quote(string word) => "'" + word.Replace("'", @"'\''", StringComparison.Ordinal) + "'";
-
     private static Bytes BytesOf(string text) => Encoding.UTF8.GetBytes(text);
 
-    private bool IsPassword(EnvVar variable) =>
-        variable.Value.Length > 0 && (Passwords.IsName(variable.Name) || Known.AreIn(Programs.Plain(variable.Value)));
-
-    private string HideWord(string literal, string variable)
+    /// <summary>Returns the variables that stay as they are.</summary>
+    private EnvVar[] HideVariables(IReadOnlyList<EnvVar> variables)
     {
-        string word = Programs.Plain(literal);
-        if (!Known.AreIn(word)) return literal;
-        _hidden[variable] = word;
-        return $"$({variable})";
+        bool HasPassword(EnvVar variable) =>
+            variable.Value.Length > 0 && (Passwords.IsName(variable.Name) || _passwords.AreIn(service["environment"]?[variable.Name]));
+
+        EnvVar[] hidden = [.. variables.Where(HasPassword)];
+        if (hidden.Length > 0) AddVariables("passwords", hidden.ToDictionary(one => one.Name, one => Programs.Plain(one.Value)));
+        return [.. variables.Except(hidden)];
     }
 
-    private Probe? Hide(Probe? probe) => probe?.Exec is { } exec
-        ? probe with { Exec = Hide(exec, [.. exec.Command.Select(Programs.Plain)], "healthcheck") }
-        : probe;
-
-    private Lifecycle? Hide(Lifecycle? hooks) =>
-        hooks is null ? null : hooks with { PostStart = Hide(hooks.PostStart, "post_start"), PreStop = Hide(hooks.PreStop, "pre_stop") };
-
-    private LifecycleHandler? Hide(LifecycleHandler? hook, string key) =>
-        hook?.Exec is { } exec ? hook with { Exec = Hide(exec, [.. exec.Command], key) } : hook;
-
-    /// <summary>A node puts no value of a Secret into a probe or a hook, so the container's shell does.</summary>
-    /// <param name="key">The key of the Compose file that has this command.</param>
-    private ExecAction Hide(ExecAction exec, string[] words, string key)
+    /// <summary>The node replaces <c>$(NAME)</c> in the command of a container.</summary>
+    /// <param name="key">The key of the Compose file that has these words.</param>
+    private string[] HideWords(IReadOnlyList<string> words, string key)
     {
-        if (!words.Any(Known.AreIn)) return exec;
+        // With an empty entrypoint, the command has taken its place.
+        bool hasPassword = _passwords.AreIn(service["entrypoint"]) || _passwords.AreIn(service["command"]);
+        if (!hasPassword || words.Count == 0) return [.. words];
+        string[] names = [.. words.Select((_, index) => $"HIVE_{key.ToUpperInvariant()}_{index}")];
+        AddVariables(key, names.Zip(words.Select(Programs.Plain)).ToDictionary());
+        return [.. names.Select(name => $"$({name})")];
+    }
 
-        // An image without a shell has no PATH of programs either, so its commands begin with a path.
-        bool mayLackShell = words[0].Contains('/', StringComparison.Ordinal) && words[0] is not (Shell or "/bin/bash");
-        if (mayLackShell)
+    private Probe? HideProbe(Probe? probe)
+    {
+        if (probe?.Exec is not { } exec || !_passwords.AreIn(service["healthcheck"]!["test"])) return probe;
+        return probe with { Exec = AddSecretCommand(exec.Command.Select(Programs.Plain), "healthcheck") };
+    }
+
+    private Lifecycle? HideHooks(Lifecycle? hooks)
+    {
+        LifecycleHandler? Hide(LifecycleHandler? hook, string key) =>
+            hook?.Exec is { } exec && _passwords.AreIn(service[key]) ? hook with { Exec = AddSecretCommand(exec.Command, key) } : hook;
+
+        if (hooks is null) return null;
+        return hooks with { PostStart = Hide(hooks.PostStart, "post_start"), PreStop = Hide(hooks.PreStop, "pre_stop") };
+    }
+
+    private ExecAction AddSecretCommand(IEnumerable<string> words, string key)
+    {
+        string variable = $"HIVE_{key.ToUpperInvariant()}";
+        string secret = AddVariables(key, new() { [variable] = SecretCommand.WriteLine(words) });
+        return new() { Command = new SecretCommand(secret, variable).Visible };
+    }
+
+    /// <summary>Returns the name of their Secret.</summary>
+    private string AddVariables(string purpose, Dictionary<string, string> values)
+    {
+        var data = OrdinalMap.FromPairs(values.Select(one => KeyValuePair.Create(Programs.DataKey(one.Key), BytesOf(one.Value))));
+        string secret = service.AddVersioned($"{service.Name}-{ComposeNames.Of(purpose)}", new Secret { Data = data });
+        foreach (string name in values.Keys)
         {
-            service.Remarks.Warn(service[key]!, $"all who may read pods see its password. To hide it, let {Shell} run the command");
-            return exec;
+            _added.Add(new() { Name = name, ValueFrom = new() { SecretKeyRef = new() { Name = secret, Key = Programs.DataKey(name) } } });
         }
-        string variable = "HIVE_" + key.ToUpperInvariant();
-        _hidden[variable] = "exec " + string.Join(' ', words.Select(Quote));
-        return new() { Command = [Shell, "-c", $"eval \"${variable}\""] };
-    }
-
-    private EnvVar[] StoreHidden()
-    {
-        if (_hidden.Count == 0) return [];
-        var data = OrdinalMap.FromPairs(_hidden.Select(one => KeyValuePair.Create(Programs.DataKey(one.Key), BytesOf(one.Value))));
-        string secret = service.AddVersioned($"{service.Name}-hidden", new Secret { Data = data });
-        EnvVar Define(string name) =>
-            new() { Name = name, ValueFrom = new() { SecretKeyRef = new() { Name = secret, Key = Programs.DataKey(name) } } };
-
-        return [.. _hidden.Keys.Select(Define)];
+        return secret;
     }
 
     /// <summary>Replaces each ConfigMap of the service that has a password by a Secret.</summary>
@@ -108,7 +117,7 @@ internal sealed class HiddenPasswords(ServiceScope service)
         {
             if (map.Document["data"] is not JsonObject { Count: 1 } data) continue;
             (string key, JsonNode? content) = data.Single();
-            if (!Known.AreIn((string)content!)) continue;
+            if (!IsConfigFromVariable(key) && !_passwords.AreIn((string)content!)) continue;
             service.Objects.Remove(map);
             var secret = new Secret { Data = OrdinalMap<Bytes>.Empty.With(key, BytesOf((string)content!)) };
             secrets[map.Name] = service.AddVersioned($"{service.Name}-config", secret);
@@ -119,4 +128,9 @@ internal sealed class HiddenPasswords(ServiceScope service)
 
         return [.. volumes.Select(Replace)];
     }
+
+    private bool IsConfigFromVariable(string dataKey) => service.Source.ItemsOf("configs")
+        .Select(use => service.Project.Resource("configs", use.Require("source").Text))
+        .Where(config => Programs.DataKey(config.Key) == dataKey)
+        .Any(config => config["environment"] is not null || config["content"] is { IsFromVariable: true } or { HasPassword: true });
 }

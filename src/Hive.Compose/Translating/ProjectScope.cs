@@ -27,6 +27,9 @@ internal sealed class ProjectScope
 
     public KnownSecrets Secrets { get; }
 
+    /// <summary>The names of the Jobs in the cluster that have not failed.</summary>
+    public IReadOnlyCollection<string> PresentJobs { get; init; } = [];
+
     public string Namespace { get; }
 
     public Remarks Remarks { get; }

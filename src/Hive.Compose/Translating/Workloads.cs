@@ -20,33 +20,31 @@ internal static class Workloads
         }
         ChooseRestarts(service);
         var selector = new LabelSelector { MatchLabels = service.Selector };
-        metadata = new HiddenPasswords(service).DropFrom(metadata);
-        service.Add(service.Name, service.IsGlobal
-            ? new DaemonSet { Metadata = metadata, Spec = new() { Selector = selector, Template = Finish(service, TemplateOf(service)) } }
-            : new Deployment { Metadata = metadata, Spec = DeploymentOf(service, ports) with { Selector = selector } });
+        var later = new LaterRules(service);
+        metadata = later.Apply(metadata);
+        if (service.IsGlobal)
+        {
+            var spec = new DaemonSetSpec { Selector = selector, Template = later.Apply(TemplateOf(service)) };
+            service.Add(service.Name, new DaemonSet { Metadata = metadata, Spec = spec });
+            return;
+        }
+        DeploymentSpec rollout = DeploymentOf(service, ports);
+        rollout = rollout with { Selector = selector, Template = later.Apply(rollout.Template) };
+        service.Add(service.Name, new Deployment { Metadata = metadata, Spec = rollout });
     }
 
-    /// <summary>
-    /// The template of a Job cannot change, so each version is another Job. One that version 0.3.0 has made
-    /// keeps its form, because it would otherwise run again.
-    /// </summary>
+    /// <summary>The template of a Job cannot change, so each version is another Job.</summary>
     private static void AddJob(ServiceScope service, Job job)
     {
-        bool isPresent = service.Project.Secrets.PresentJobs.Contains(service.VersionedName(service.Name, job));
-        if (!isPresent)
+        bool hasRunAsItIs = service.Project.PresentJobs.Contains(service.VersionedName(service.Name, job));
+        if (!hasRunAsItIs)
         {
-            ObjectMeta metadata = new HiddenPasswords(service).DropFrom(job.Metadata);
-            job = new Job { Metadata = metadata, Spec = job.Spec with { Template = Finish(service, job.Spec.Template) } };
+            var later = new LaterRules(service);
+            ObjectMeta metadata = later.Apply(job.Metadata);
+            if (service.IsOneOff) metadata = metadata with { Annotations = metadata.Annotations.With(OneOff.Annotation, "true") };
+            job = new Job { Metadata = metadata, Spec = job.Spec with { Template = later.Apply(job.Spec.Template) } };
         }
         service.AddVersioned(service.Name, job);
-    }
-
-    /// <summary>Takes the passwords out of a template, and puts its pods on their shared networks.</summary>
-    private static PodTemplateSpec Finish(ServiceScope service, PodTemplateSpec template)
-    {
-        StringMap labels = template.Metadata.Labels;
-        foreach (string network in Isolation.SharedNetworksOf(service)) labels = labels.With(SharedNetworks.LabelOf(network), "true");
-        return new HiddenPasswords(service).TakeOutOf(template with { Metadata = template.Metadata with { Labels = labels } });
     }
 
     /// <summary>
@@ -97,7 +95,7 @@ internal static class Workloads
         {
             Replicas = service.Replicas,
             Strategy = new() { Type = stopsFirst ? DeploymentStrategyType.Recreate : DeploymentStrategyType.RollingUpdate },
-            Template = Finish(service, TemplateOf(service)),
+            Template = TemplateOf(service),
         };
     }
 

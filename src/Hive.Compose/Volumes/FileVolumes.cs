@@ -7,16 +7,12 @@ namespace Hive.Compose;
 internal static class FileVolumes
 {
     private const int Readable = 0b100_100_100, AllPermissions = 0b111_111_111, TagLength = 32;
-    private const string FolderInVolume = "files";
 
     /// <summary>A mounted file may hold a password, so it goes into a Secret.</summary>
     public static (Volume, VolumeMount) OfBind(ServiceScope service, Mount mount)
     {
         IProjectFiles files = service.Project.Source.Files;
         bool isFile = files.KindOf(mount.Source) == PathKind.File;
-
-        // The top of the volume has each file twice, and a server would offer the second one past its rules for paths.
-        string folder = isFile || Workloads.IsJob(service) ? "" : FolderInVolume;
         OrdinalMap<Bytes> data = [];
         var items = new List<KeyToPath>();
         foreach (ProjectFile file in files.List(mount.Source).OrderBy(file => file.Path, StringComparer.Ordinal))
@@ -24,13 +20,13 @@ internal static class FileVolumes
             string path = isFile ? Path.GetFileName(file.Path) : Path.GetRelativePath(mount.Source, file.Path);
             // The rights to write depend on the user's umask, and have no effect in a read-only mount.
             int mode = (int)(file.Mode & ~(UnixFileMode.GroupWrite | UnixFileMode.OtherWrite)) & AllPermissions;
-            items.Add(new() { Key = Programs.DataKey(path), Path = Path.Combine(folder, path), Mode = mode });
+            items.Add(new() { Key = Programs.DataKey(path), Path = path, Mode = mode });
             data = data.With(items[^1].Key, files.ReadBytes(file.Path));
             if (!file.Mode.HasFlag(UnixFileMode.OtherRead)) service.Remarks.Warn(mount.Written, $"only root can read the copy of {path}");
         }
         string name = service.AddVersioned($"{service.Name}-files", new Secret { Data = data });
         var volume = new Volume { Secret = new() { SecretName = name, Items = items } };
-        return (volume, new() { MountPath = mount.Target, ReadOnly = true, SubPath = isFile ? items[0].Path : folder });
+        return (volume, new() { MountPath = mount.Target, ReadOnly = true, SubPath = isFile ? items[0].Path : "" });
     }
 
     /// <summary>Drones of earlier releases give any pod an image whose name it knows, so the tag is too long to guess.</summary>

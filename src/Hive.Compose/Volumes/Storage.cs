@@ -117,7 +117,7 @@ internal sealed class Storage
         }
         if (mount.IsReadOnly) return mount;
         string choice = BindRules.Choice(mount.Target, "volume");
-        _project.Remarks.Warn(mount.Written, $"{Shown(mount)} is mounted read-only. Add :ro, or if the service writes it, {choice}");
+        _project.Remarks.Warn(mount.Written, $"Hive mounts {Shown(mount)} read-only. Add :ro, or if the service writes it, {choice}");
         return mount;
     }
 

@@ -156,7 +156,7 @@ public sealed class DroneDaemon : IAsyncDisposable
         var specs = new ContainerSpecs(
             runtime, mounts, sources, new RuntimeHandlers(link), deadline.Path, Path.Combine(options.DataDirectory, "seccomp"),
             description.MemoryBytes, options.Settings);
-        var probes = new ProbeRunner(runtime, volumes.Folders.Snapshots.Pauses);
+        var probes = new ProbeRunner(runtime, volumes.Folders.Snapshots.Pauses, mounts.KeptObjectsOf);
         var sandboxes = new PodSandboxes(runtime, options.Network);
         var figures = new RuntimeFigures();
         var plugins = new DevicePlugins(options);

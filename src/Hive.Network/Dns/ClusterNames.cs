@@ -124,9 +124,12 @@ public sealed class ClusterNames
         Service[] lasting = [.. named.OfType<Service>().Where(LastingAddress.HasAllPorts)];
         if (lasting is [var only]) return AddressesOf(only);
 
-        // Replicas find each other by their name, and each must recognize its own address.
         IPAddress[] pods = [.. EndpointsOf(service).Select(e => e.Address)];
-        return lasting.Length == 0 || pods.Contains(question.Asker) ? pods : lasting.SelectMany(AddressesOf);
+        if (lasting.Length == 0) return pods;
+
+        // Replicas find each other by their name, and each must recognize its own address.
+        bool isAskedByReplica = pods.Contains(question.Asker);
+        return isAskedByReplica ? pods : lasting.SelectMany(AddressesOf);
     }
 
     /// <summary>The addresses of the node with this name, for a name that the machine's servers do not know. Otherwise null.</summary>

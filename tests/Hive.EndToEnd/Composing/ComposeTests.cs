@@ -61,7 +61,7 @@ public sealed class ComposeTests(ITestOutputHelper output) : IAsyncLifetime
         _machine = await LoneMachine.StartAsync(Environment.GetEnvironmentVariable("HIVE_COMPOSE_ENGINE") ?? "runc");
         await PrepareAsync();
         const string ApplySite = "apply -f site --wait --settle 0s", ApplyFront = "apply -f front --wait --settle 0s";
-        Write("site/compose.yaml", """
+        const string Site = """
             services:
               app:
                 image: store
@@ -70,10 +70,12 @@ public sealed class ComposeTests(ITestOutputHelper output) : IAsyncLifetime
                 scale: 2
                 networks: [edge]
                 healthcheck: {test: [CMD, wget, -q, -O, /dev/null, "http://ann:${PASSWORD}@127.0.0.1:9000/"], interval: 1s}
+                post_start: [{command: rm /bin/sh}]
                 volumes: ["./pages:/pages:ro"]
               hidden: {image: store, command: httpd -f -p 9000 -h /www, stop_signal: SIGKILL}
             networks: {edge: {name: edge}}
-            """);
+            """;
+        Write("site/compose.yaml", Site);
         Write("site/.env", "PASSWORD=sesame");
         Write("site/pages/index.html", "first");
         Write("front/compose.yaml", """
@@ -107,7 +109,38 @@ public sealed class ComposeTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.DoesNotContain("sesame", await MustAsync("get -n site deployments,pods -o json"), StringComparison.Ordinal);
         (await RunAsync("exec --compose site app -- cat /pages/..data/index.html")).MustFail("No such file");
         (await RunAsync("exec --compose front front -- timeout 1 wget -q -O - http://hidden.site:9000/")).MustFail("");
-        await MustAsync("restart --compose site hidden");
+
+        await RollBackEndedServerAsync();
+        await RenameDuringCommandAsync(Site);
+    }
+
+    private async Task RollBackEndedServerAsync()
+    {
+        const string Deployment = "/apis/apps/v1/namespaces/site/deployments/once";
+        Write("ends/compose.yaml", "{name: site, services: {once: {image: store, command: sleep 0}}}");
+        await MustAsync("apply -f ends --wait --settle 0s");
+        await _machine.Client.UntilSaysAsync(Deployment, "\"spec\":{\"replicas\":0");
+        Write("ends/compose.yaml", "{name: site, services: {once: {image: store, command: sleep 3600, stop_signal: SIGKILL}}}");
+        await MustAsync("apply -f ends");
+
+        Assert.DoesNotContain("replicas", await MustAsync("rollback -n site deploy/once --dry-run"), StringComparison.Ordinal);
+    }
+
+    /// <summary>The front has the address of the former name, and the apply must not take the command for an orphan.</summary>
+    private async Task RenameDuringCommandAsync(string site)
+    {
+        const string Waiter = "until [ -e /go ]; do sleep 0.2; done; echo migrated";
+        Task<ToolResult> run = RunAsync("run -f site hidden -i -- sh", input: Waiter);
+        await _machine.Client.UntilSaysAsync("/apis/batch/v1/namespaces/site/jobs", "\"ready\":1");
+        string renamed = site.Replace("app:", "www:\n    container_name: app", StringComparison.Ordinal);
+        Write("site/compose.yaml", renamed.Replace("scale: 2", "scale: 1", StringComparison.Ordinal));
+
+        await MustAsync("apply -f site --remove-orphans --wait --settle 2s");
+
+        Assert.Equal("second", await VisitAsync(8082));
+        string job = (await MustAsync("get -n site jobs -o name")).Trim();
+        await MustAsync($"exec -n site {job} -- mkdir /go");
+        Assert.Equal("migrated\n", (await run).Must().Output);
     }
 
     private async Task LoadAndRunOnceAsync()

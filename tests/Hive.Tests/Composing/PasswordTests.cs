@@ -9,12 +9,15 @@ namespace Hive.Tests.Composing;
 /// <summary>A viewer, who reads all objects except Secrets, neither learns a password nor can test a guess.</summary>
 public sealed class PasswordTests
 {
-    private const string Variables = "--- .env\nDB_PASSWORD=summer\nWORD=summer\nPORT=8080";
+    private const string Variables = "--- .env\nDB_PASSWORD=summer\nWORD=summer\nPORT=8080\nARGS=\"--requirepass ${DB_PASSWORD}\"";
 
     [Theory]
     [InlineData("environment: {POSTGRES_PASSWORD: summer}", "")]
     [InlineData("environment: {URL: 'postgres://ann:summer@db'}", "")]
     [InlineData("command: 'redis-server --requirepass ${DB_PASSWORD}'", "")]
+    [InlineData("command: 'login -a ${UNSET_PASSWORD:-summer}'", "")]
+    [InlineData("command: 'redis-server ${ARGS}'", "")]
+    [InlineData("healthcheck: {test: [CMD, /app, check, $DB_PASSWORD]}", "")]
     [InlineData("environment: {API_TOKEN: $WORD}, entrypoint: [start, '--with=${WORD}']", "")]
     [InlineData("healthcheck: {test: [CMD, mysqladmin, ping, '-p${DB_PASSWORD}'], start_period: 1m}", "")]
     [InlineData("healthcheck: {test: 'ping -p${DB_PASSWORD}'}", "")]
@@ -39,20 +42,37 @@ public sealed class PasswordTests
         string escaped = Password.Replace("$", "$$", StringComparison.Ordinal).Replace("'", "''", StringComparison.Ordinal);
         SampleProject sample = Web($"environment: {{PASSWORD: &word '{escaped}'}}, healthcheck: {{test: [CMD, printf, '<%s>', *word]}}");
         IReadOnlyList<string> command = PodOf(sample).Containers[0].ReadinessProbe!.Exec!.Command;
-        var variables = Assert.Single(All<Secret>(sample)).Data.ToDictionary(one => one.Key, one => Text(one.Value));
+        var variables = All<Secret>(sample).SelectMany(secret => secret.Data).ToDictionary(one => one.Key, one => Text(one.Value));
 
         ToolResult check = await Tool.RunAsync(command[0], [.. command.Skip(1)], variables);
 
         Assert.Equal(($"<{Password}>", Password), (check.Output, variables["PASSWORD"]));
     }
 
-    [Fact]
-    public void Health_check_that_may_lack_a_shell_stays_and_gives_a_warning()
-    {
-        SampleProject sample = Web("healthcheck: {test: [CMD, /app, check, $DB_PASSWORD]}", Variables);
+    [Theory]
+    [InlineData("a b", "")]
+    [InlineData("it's", "' '", @"'\''", @"\", "a\nb'")]
+    public void Drone_reads_the_words_of_a_hidden_command(params string[] words) =>
+        Assert.Equal(words, SecretCommand.ReadLine(SecretCommand.WriteLine(words)));
 
-        Assert.Equal(["/app", "check", "summer"], PodOf(sample).Containers[0].ReadinessProbe!.Exec!.Command);
-        Assert.Contains("see its password", Assert.Single(sample.Remarks.InOrder).Text, StringComparison.Ordinal);
+    [Fact]
+    public void Password_of_another_service_does_not_change_a_Job()
+    {
+        static string NameWith(string password)
+        {
+            string rest = $"  db: {{image: a, environment: {{DB_PASSWORD: $WORD}}}}\n--- .env\nWORD={password}";
+            return Assert.Single(All<Job>(Web("command: psql -U postgres, x-hive: {job: true}", rest))).Name;
+        }
+
+        Assert.Equal(NameWith("postgres"), NameWith("summer"));
+    }
+
+    [Fact]
+    public void New_Job_sees_each_file_of_a_folder_once()
+    {
+        PodSpec pod = Assert.Single(All<Job>(Web("volumes: [./rows:/rows:ro], x-hive: {job: true}", "--- rows/a\nrow"))).Spec.Template.Spec;
+
+        Assert.Equal($"{Assert.Single(pod.Containers[0].VolumeMounts).SubPath}/a", Assert.Single(pod.Volumes[0].Secret!.Items).Path);
     }
 
     /// <summary>Version 0.3.0 has given the Job this name.</summary>
@@ -65,7 +85,7 @@ public sealed class PasswordTests
             $"networks: {{edge: {{external: true}}}}\n--- rows/a\nrow\n{Variables}");
         Assert.NotEqual(Name, Assert.Single(All<Job>(sample)).Name);
 
-        sample.Secrets = KnownSecrets.None with { PresentJobs = new HashSet<string> { Name } };
+        sample.PresentJobs = [Name];
 
         Assert.Equal(Name, Assert.Single(All<Job>(sample)).Name);
     }

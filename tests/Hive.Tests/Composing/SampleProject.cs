@@ -28,6 +28,8 @@ public sealed partial class SampleProject : IProjectFiles
 
     public KnownSecrets Secrets { get; set; } = KnownSecrets.None;
 
+    public string[] PresentJobs { get; set; } = [];
+
     public OneOff? OneOff { get; set; }
 
     public Remarks Remarks { get; } = new();
@@ -49,7 +51,7 @@ public sealed partial class SampleProject : IProjectFiles
     }
 
     public Translation? Translate() =>
-        Read() is { } project ? Translator.Translate(project, "shop", Images, Secrets, Remarks) : null;
+        Read() is { } project ? Translator.Translate(project, "shop", Images, Secrets, PresentJobs, Remarks) : null;
 
     public void Save()
     {

@@ -18,7 +18,7 @@ internal sealed class KeptObjects(string folder)
     /// <exception cref="IOException">The answer cannot be stored.</exception>
     public LinkAnswer<T> Complete<T>(string kind, string name, LinkAnswer<T> answer) where T : HiveObject, new()
     {
-        string file = Path.Combine(folder, $"{kind}-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)))}");
+        string file = FileOf(kind, name);
         lock (Gate)
         {
             byte[]? stored = File.Exists(file) ? SystemFile.ReadBytes(file) : null;
@@ -35,6 +35,16 @@ internal sealed class KeptObjects(string folder)
             return answer;
         }
     }
+
+    /// <summary>Returns null unless a container of the pod has started with a variable from this Secret.</summary>
+    public Secret? FindSecret(string name)
+    {
+        string file = FileOf("secret", name);
+        lock (Gate) return File.Exists(file) ? HiveJson.Read<Secret>(SystemFile.ReadBytes(file)).Value : null;
+    }
+
+    private string FileOf(string kind, string name) =>
+        Path.Combine(folder, $"{kind}-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)))}");
 
     /// <summary>Stands for an optional object that does not exist. An empty file would also result from a power cut.</summary>
     private static ReadOnlySpan<byte> Missing => "missing"u8;

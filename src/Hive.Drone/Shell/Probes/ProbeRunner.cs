@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Net.Sockets;
+using System.Text;
 using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
 using Hive.Objects;
@@ -8,7 +9,7 @@ using Hive.Objects;
 namespace Hive.Drone.Shell;
 
 /// <summary>Runs probes and hooks: by HTTP, TCP, gRPC, or a command inside the container.</summary>
-internal sealed class ProbeRunner(IContainerRuntime runtime, ContainerPauses pauses) : IDisposable
+internal sealed class ProbeRunner(IContainerRuntime runtime, ContainerPauses pauses, Func<PodUid, KeptObjects> keptBy) : IDisposable
 {
     private readonly GrpcHealth _grpc = new();
     private readonly HttpProbe _http = new();
@@ -20,7 +21,7 @@ internal sealed class ProbeRunner(IContainerRuntime runtime, ContainerPauses pau
     {
         Probe spec = order.Spec;
         TimeSpan timeout = TimeSpan.FromSeconds(Math.Clamp(spec.TimeoutSeconds, 1, 3600));
-        if (spec.Exec is { } exec) return await ExecAsync(order.RuntimeId, exec, timeout, cancellation);
+        if (spec.Exec is { } exec) return await ExecAsync(order.Pod, order.RuntimeId, exec, timeout, cancellation);
         if (spec.HttpGet is { } http) return await HttpAsync(http, order.Address, order.Ports, isHook: false, timeout, cancellation);
         if (spec.TcpSocket is { } tcp) return await TcpAsync(tcp, order.Address, order.Ports, timeout, cancellation);
         if (spec.Grpc is { } grpc)
@@ -34,7 +35,7 @@ internal sealed class ProbeRunner(IContainerRuntime runtime, ContainerPauses pau
     {
         await pauses.EndOf(order.RuntimeId).WaitAsync(cancellation);
         LifecycleHandler spec = order.Spec;
-        if (spec.Exec is { } exec) return await ExecAsync(order.RuntimeId, exec, timeout, cancellation);
+        if (spec.Exec is { } exec) return await ExecAsync(order.Pod, order.RuntimeId, exec, timeout, cancellation);
         if (spec.HttpGet is { } http) return await HttpAsync(http, order.Address, order.Ports, isHook: true, timeout, cancellation);
         if (spec.TcpSocket is { } tcp) return await TcpAsync(tcp, order.Address, order.Ports, timeout, cancellation);
         if (spec.Sleep is { } sleep)
@@ -52,14 +53,30 @@ internal sealed class ProbeRunner(IContainerRuntime runtime, ContainerPauses pau
         _grpc.Dispose();
     }
 
-    private async Task<OrderOutcome> ExecAsync(string runtimeId, ExecAction exec, TimeSpan timeout, CancellationToken cancellation)
+    private async Task<OrderOutcome> ExecAsync(
+        PodUid pod, string runtimeId, ExecAction exec, TimeSpan timeout, CancellationToken cancellation)
     {
-        ExecOutcome outcome = await runtime.ExecAsync(runtimeId, exec.Command, timeout, cancellation);
+        string[]? secret = ReadSecretCommand(pod, exec);
+        ExecOutcome outcome = await runtime.ExecAsync(runtimeId, secret ?? (IReadOnlyList<string>)exec.Command, timeout, cancellation);
         if (outcome.ExitCode == 0) return OrderOutcome.Done;
+
+        // The text goes into an event, which more users may read than the Secret.
+        string shown = secret is null ? string.Join(' ', exec.Command) : secret[0];
+        string problem = outcome.Problem;
+        if (secret is not null) problem = problem.Replace(string.Join(' ', secret), shown, StringComparison.Ordinal);
         string words = outcome.Output.Trim();
         return OrderOutcome.Refused("", outcome.ExitCode is { } code
-            ? $"command {string.Join(' ', exec.Command)} exited with {code}: {words}"
-            : outcome.Problem.Length > 0 ? outcome.Problem : words);
+            ? $"command {shown} exited with {code}: {words}"
+            : problem.Length > 0 ? problem : words);
+    }
+
+    /// <summary>Returns null if the command shall run as it stands in the pod.</summary>
+    private string[]? ReadSecretCommand(PodUid pod, ExecAction exec)
+    {
+        if (SecretCommand.Find(exec.Command) is not { } command) return null;
+        if (keptBy(pod).FindSecret(command.Secret) is not { } secret) return null;
+        if (!secret.Data.TryGetValue(command.Variable, out Bytes line)) return null;
+        return SecretCommand.ReadLine(Encoding.UTF8.GetString(line.Span));
     }
 
     private async Task<OrderOutcome> HttpAsync(

@@ -32,15 +32,13 @@ internal sealed class ComposeApply
         }
         input.Images = ImageFacts.Gather(written, live, records, input.Source.OneOff);
         input.Running.UnionWith(written.Services.Where(live.IsUp).Select(service => service.Name));
-        input.Secrets = new KnownSecrets([.. live.Secrets], ProjectRecord.ReadSalt(live.Record))
-        {
-            PresentJobs = live.UnfailedJobs.Select(job => job.Name).ToHashSet(),
-        };
+        input.Secrets = new KnownSecrets([.. live.Secrets], ProjectRecord.ReadSalt(live.Record));
+        input.PresentJobs = [.. live.UnfailedJobs.Select(job => job.Name)];
         Translation translation = input.Translate();
         await new ClaimFiller(context.Client, input.Namespace, cancellation).CheckAsync(translation.Claims, live);
         await EarlierRelease.MentionAsync(context.Client, cancellation);
         ClaimFiller.MentionCopies(translation.Claims, live, input);
-        var change = new ProjectChange(input, live, translation, live.Orphans(removesOrphans));
+        var change = new ProjectChange(input, live, translation, live.Orphans(removesOrphans, sparesCommands: true));
         change.Check();
         return new(context, change, records);
     }

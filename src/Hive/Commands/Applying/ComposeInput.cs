@@ -29,6 +29,9 @@ internal sealed class ComposeInput
 
     public KnownSecrets Secrets { get; set; } = KnownSecrets.None;
 
+    /// <summary>The names of the project's Jobs that have not failed.</summary>
+    public IReadOnlyCollection<string> PresentJobs { get; set; } = [];
+
     /// <summary>The services that a one-off command finds in the cluster, and leaves as they are.</summary>
     public HashSet<string> Running { get; } = [];
 
@@ -39,7 +42,7 @@ internal sealed class ComposeInput
     public Translation Translate() => Source.OneOff is { } oneOff ? TranslateAll().OnlyFor(oneOff.Name, Running) : TranslateAll();
 
     /// <summary>Also has the services that a one-off command does not start.</summary>
-    public Translation TranslateAll() => Checked(Translator.Translate(Source, Namespace, Images, Secrets, _remarks));
+    public Translation TranslateAll() => Checked(Translator.Translate(Source, Namespace, Images, Secrets, PresentJobs, _remarks));
 
     private T Checked<T>(T? result) where T : class
     {

@@ -11,10 +11,11 @@ internal static class ComposeRemoval
     public static async Task<int> RunAsync(CommandContext context, ComposeInput input, bool removesOrphans, CancellationToken cancellation)
     {
         LiveProject live = await LiveProject.ReadAsync(context.Client, input, cancellation);
-        HiveObject[] doomed = [.. live.OfActiveServices().Except(live.SharedAddresses()), .. live.Orphans(removesOrphans)];
+        HiveObject[] shared = [.. live.OfActiveServices().Intersect(live.SharedAddresses())];
+        HiveObject[] doomed = [.. live.OfActiveServices().Except(shared), .. live.Orphans(removesOrphans, sparesCommands: false)];
         if (doomed.Length == 0) Console.WriteLine($"The project {input.Source.Name} has no services in the namespace {input.Namespace}.");
         await DeleteAsync(context, doomed, cancellation);
-        if (live.SharedAddresses().Any()) Console.WriteLine("The addresses on shared networks stay, because other projects may have them.");
+        if (shared.Length > 0) Console.WriteLine("The addresses on shared networks stay, because other projects may have them.");
 
         string[] claims = [.. live.Claims.Select(claim => claim.Name)];
         if (claims.Length == 0) return 0;

@@ -55,7 +55,7 @@ internal sealed partial record GivenFiles(IReadOnlyList<Manifest> Objects, Compo
         }
         if (sources.FirstOrDefault(source => Directory.Exists(source) && projects[source] is null) is { } folder)
         {
-            throw new UsageException($"{folder} has no compose.yaml. Name each Compose file with -f, such as {main.Name}");
+            throw new UsageException($"{folder} has no compose.yaml. Name each Compose file itself, such as {main.Name}");
         }
         string? named = projects[sources[0]] is null ? null : sources[0];
         if (texts.Length == 1 && named is null) folders.MentionUnread(main.Name);

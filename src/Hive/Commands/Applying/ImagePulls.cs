@@ -19,7 +19,7 @@ internal sealed class ImagePulls(CommandContext context, ComposeInput input, Wai
     /// <summary>On such a pod: the name of its project.</summary>
     private const string Label = "compose.hive.io/pulls-for";
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200), LongestPull = TimeSpan.FromHours(1);
     private static readonly string[] Failures = ["ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName"];
 
     private string Pods => $"/api/v1/namespaces/{input.Namespace}/pods";
@@ -30,8 +30,7 @@ internal sealed class ImagePulls(CommandContext context, ComposeInput input, Wai
     {
         bool IsRenewed(ServicePlan service) => mustPull || service.Pull!.IsAlways;
 
-        // A killed apply may have left such pods.
-        foreach (Pod left in live.PodsWith(Label)) await LiveProject.DeleteAsync(context.Client, left, waits: false, cancellation);
+        await RemoveLeftPodsAsync(live);
 
         ServicePlan[] open = [.. services.Where(service => service.Pull is not null)
             .Where(service => IsRenewed(service) || !input.Images.Digests.ContainsKey(service.Name))];
@@ -45,6 +44,16 @@ internal sealed class ImagePulls(CommandContext context, ComposeInput input, Wai
             if (problem is not null) await Console.Error.WriteLineAsync(TerminalText.Line($"Warning: {alike.Key.Image}: {problem}"));
             if (problem is not null) continue;
             foreach (ServicePlan service in alike.Where(one => !HasRunWith(one, digest, live))) input.Images.Digests[service.Name] = digest;
+        }
+    }
+
+    /// <summary>A killed apply leaves its pod. A younger one may belong to a command that still waits for it.</summary>
+    private async Task RemoveLeftPodsAsync(LiveProject live)
+    {
+        long oldest = (TimeProvider.System.GetUtcNow() - LongestPull).ToUnixTimeSeconds();
+        foreach (Pod left in live.PodsWith(Label).Where(pod => pod.Metadata.CreationTimestamp?.UnixSeconds < oldest))
+        {
+            await LiveProject.DeleteAsync(context.Client, left, waits: false, cancellation);
         }
     }
 

@@ -112,7 +112,7 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
         };
     });
 
-    /// <summary>Returns the Services that give a running service its lasting addresses, or none if it has some.</summary>
+    /// <summary>For a service that runs without lasting addresses, returns their Services and that of its names.</summary>
     public IEnumerable<Manifest> NewLastingAddresses(ServicePlan service)
     {
         Manifest[] services = [.. service.Objects.Where(one => one.Kind == nameof(Service))];
@@ -150,9 +150,14 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
         OfServices.Where(one => input.Source.Services.Select(ComposeNames.Of).Contains(ServiceOf(one)));
 
     /// <summary>Returns the objects of services that the files no longer have, if they shall go. Otherwise it warns of them.</summary>
-    public HiveObject[] Orphans(bool shallGo)
+    /// <param name="sparesCommands">Leaves out a <c>hive run</c> that has not ended, which may be a migration.</param>
+    public HiveObject[] Orphans(bool shallGo, bool sparesCommands)
     {
-        HiveObject[] orphans = [.. OfServices.Where(IsOrphan)];
+        static bool IsRunningCommand(Job job) =>
+            job.Metadata.Annotations.ContainsKey(OneOff.Annotation) && job.Status.CompletionTime is null && !HasFailed(job);
+
+        HashSet<string?> spared = sparesCommands ? [.. OfServices.OfType<Job>().Where(IsRunningCommand).Select(ServiceOf)] : [];
+        HiveObject[] orphans = [.. OfServices.Where(one => IsOrphan(one) && !spared.Contains(ServiceOf(one)))];
         if (shallGo || orphans.Length == 0) return orphans;
         string names = string.Join(", ", orphans.Select(ServiceOf).Distinct());
         Console.Error.WriteLine($"Warning: these services stay, though the files do not have them: {names}. --remove-orphans deletes them");
@@ -233,7 +238,7 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
 
     private bool HasClaim(string name) => FindClaim(name) is not null;
 
-    private static string? ServiceOf(HiveObject value) => value.Metadata.Labels.Get(ComposeNames.ServiceLabel);
+    public static string? ServiceOf(HiveObject value) => value.Metadata.Labels.Get(ComposeNames.ServiceLabel);
 
     private bool IsOrphan(HiveObject value) =>
         !input.Source.Services.Concat(input.Source.InactiveServices).Select(ComposeNames.Of).Contains(ServiceOf(value));

@@ -34,7 +34,8 @@ internal sealed class ProjectWriter(CommandContext context, ManifestApplier appl
     private async Task<PassResult> WriteAsync(ProjectChange change)
     {
         if (!await TryWriteClaimsAsync(change)) return PassResult.Refused;
-        await ComposeRemoval.DeleteAsync(context, change.Orphans, cancellation);
+        HiveObject[] orphans = await new InheritedAddresses(change).HandOverAsync(context.Client, cancellation);
+        await ComposeRemoval.DeleteAsync(context, orphans, cancellation);
 
         // A service that starts early must not get the address of a pod that this apply replaces later.
         IReadOnlyList<ServicePlan> services = change.Translation.Services;
@@ -69,7 +70,7 @@ internal sealed class ProjectWriter(CommandContext context, ManifestApplier appl
         await ComposeRemoval.DeleteAsync(context, [.. change.Live.Replaced(service)], cancellation);
 
         // The workload must not start without its network policy.
-        if (!await TryApplyOnceAsync(service.Objects.SkipLast(1))) return false;
+        if (!await TryApplyOnceAsync(service.Objects.Where(one => one != service.Workload))) return false;
         if (!await TryApplyOnceAsync([service.Workload])) return false;
         await ComposeRemoval.DeleteAsync(context, [.. change.Live.UnusedFiles(service)], cancellation);
         return true;

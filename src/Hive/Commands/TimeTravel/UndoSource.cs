@@ -15,8 +15,12 @@ internal sealed class UndoSource(CommandContext context, Pruning pruning, Cancel
     /// <summary>False: of a namespace, only the object itself is restored.</summary>
     public bool WithContent { get; init; } = true;
 
-    public Task<CopyPlan> PlanAsync() => PlanCheck.PlanAsync(context.Client, [.. _saved.Select(CopyForms.BeforeDeletion)],
-        new PresentCluster(_present) { KnowsClaims = _knowsClaims }, _choices, cancellation);
+    public Task<CopyPlan> PlanAsync()
+    {
+        IEnumerable<SavedObject> wanted = _saved.Select(CopyForms.BeforeDeletion).Select(KeepRunning);
+        var present = new PresentCluster(_present) { KnowsClaims = _knowsClaims };
+        return PlanCheck.PlanAsync(context.Client, [.. wanted], present, _choices, cancellation);
+    }
 
     /// <exception cref="UsageException">The object did not exist then, is being deleted, or cannot be read.</exception>
     public async Task AddAsync(ObjectKey key, CommandContext past)
@@ -65,6 +69,17 @@ internal sealed class UndoSource(CommandContext context, Pruning pruning, Cancel
             Invariant.Check(!part.HoldsData);
             _choices.Surplus.Add(part.Key);
         }
+    }
+
+    /// <summary>A Deployment whose program had ended has scaled itself to 0. No user has chosen that, so it does not return.</summary>
+    private SavedObject KeepRunning(SavedObject then)
+    {
+        if (then.Type != "Deployment.apps" || (int?)then.Spec["replicas"] != 0) return then;
+        bool scalesItself = then.Spec["template"]?["metadata"]?["annotations"]?[Objects.RestartOnFailure.Annotation] is not null;
+        if (!scalesItself || _present.Find(item => item.Key == then.Key) is not { } now) return then;
+        SavedObject running = then.Clone();
+        running.Spec["replicas"] = now.Spec["replicas"]?.DeepClone();
+        return running;
     }
 
     private static SavedObject? ObjectOf(ObjectKey key, ApiAnswer answer) => answer.Ok ? new SavedObject(answer.Body!)

@@ -17,15 +17,23 @@ internal sealed class FrontTrial(KubernetesClient client, CancellationToken canc
     /// <summary>Each channel begins with the number of its port.</summary>
     private const int NumberBytes = 2;
 
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(5);
+    /// <summary>A slow page gets twice the time after each failure. nginx itself gives up after 60 seconds.</summary>
+    private static readonly TimeSpan FirstTimeout = TimeSpan.FromSeconds(5), LongestTimeout = TimeSpan.FromSeconds(65);
+
+    /// <summary>A backend that starts needs no advice.</summary>
+    private const int FailuresBeforeAdvice = 15;
+
     private static readonly byte[] Request =
         "GET / HTTP/1.1\r\nHost: localhost\r\nUser-Agent: hive-wait\r\nConnection: close\r\n\r\n"u8.ToArray();
 
-    /// <summary>Only these ports and programs get the request, because another protocol might take it for data.</summary>
+    /// <summary>The request goes to these ports, and to all ports of these programs. Others may not expect HTTP.</summary>
     private static readonly int[] HttpPorts = [80, 8000, 8080];
     private static readonly string[] Proxies = ["nginx", "openresty", "caddy", "traefik", "httpd"];
 
-    private readonly HashSet<(string Pod, int Port)> _passed = [], _failed = [];
+    private readonly HashSet<(string Pod, int Port)> _passed = [], _speakingHttp = [];
+    private TimeSpan _timeout = FirstTimeout;
+    private int _failures;
+    private bool _isForbidden;
 
     /// <summary>Returns a state for each Service in front of the changed pods whose server does not reach its backend.</summary>
     /// <param name="serving">All ready pods of the namespace.</param>
@@ -38,9 +46,10 @@ internal sealed class FrontTrial(KubernetesClient client, CancellationToken canc
             if (await FindProblemAsync(service, serving) is not { } problem) continue;
             string name = service.Metadata.Labels.Get(ComposeNames.ServiceLabel) ?? service.Name;
             string restart = ShellCommand.Cite($"hive restart -n {service.Namespace} deploy/{name}");
-            string text = $"{problem}. Its backend may still be starting. If it has kept an old address, {restart} helps";
+            string text = _failures < FailuresBeforeAdvice ? problem : $"{problem}. If it has kept an old address, {restart} helps";
             broken.Add(new RolloutState(WaitTarget.Of(service), RolloutStage.Underway, text));
         }
+        if (broken.Count > 0) _failures++;
         return broken;
     }
 
@@ -64,8 +73,8 @@ internal sealed class FrontTrial(KubernetesClient client, CancellationToken canc
             {
                 if (_passed.Contains((pod.Metadata.Uid, port))) continue;
                 string? problem = await AskAsync(pod, port);
-                (problem is null ? _passed : _failed).Add((pod.Metadata.Uid, port));
                 if (problem is not null) return $"the pod {pod.Name} {problem} on port {port}";
+                _passed.Add((pod.Metadata.Uid, port));
             }
         }
         return null;
@@ -74,26 +83,33 @@ internal sealed class FrontTrial(KubernetesClient client, CancellationToken canc
     /// <summary>Returns null unless the backend is missing. <see cref="PortTrial"/> tells of a closed port.</summary>
     private async Task<string?> AskAsync(Pod pod, int port)
     {
+        if (_isForbidden) return null;
         string path = $"{ObjectReader.PathOf(pod)}/portforward?ports={port}";
-        (WebSocket? socket, _) = await client.OpenSocketAsync(path, "v4.channel.k8s.io", cancellation);
-        if (socket is null) return null;
+        (WebSocket? socket, ApiAnswer answer) = await client.OpenSocketAsync(path, "v4.channel.k8s.io", cancellation);
+        _isForbidden = answer.Code == 403;
+        if (_isForbidden) await Console.Error.WriteLineAsync("Warning: you may not forward ports, so --wait asks no web server");
+        if (socket is null) return _isForbidden ? null : "cannot be asked for GET /";
 
         await using var channels = new WebSocketChannels(socket, 2);
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(AnswerTimeout);
+        timeout.CancelAfter(_timeout);
         byte[] start = new byte[NumberBytes + "HTTP/1.1 502".Length];
         try
         {
             await channels[0].WriteAsync(Request, timeout.Token);
             await channels[0].ReadExactlyAsync(start, timeout.Token);
             string status = Encoding.ASCII.GetString(start.AsSpan(NumberBytes));
-            return IsGatewayError(status) ? $"answers GET / with {status.Split(' ')[1]}" : null;
+            if (!IsGatewayError(status)) return null;
+            _speakingHttp.Add((pod.Metadata.Uid, port));
+            return $"answers GET / with {status.Split(' ')[1]}";
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
             // A proxy waits long for an address that nobody has. Another program may speak no HTTP.
-            bool speaksHttp = _failed.Contains((pod.Metadata.Uid, port)) || (IsProxy(pod) && HttpPorts.Contains(port));
-            return speaksHttp ? "does not answer GET /" : null;
+            bool speaksHttp = _speakingHttp.Contains((pod.Metadata.Uid, port)) || (IsProxy(pod) && HttpPorts.Contains(port));
+            if (!speaksHttp) return null;
+            _timeout = _timeout * 2 < LongestTimeout ? _timeout * 2 : LongestTimeout;
+            return "does not answer GET /";
         }
         catch (IOException)
         {

@@ -29,7 +29,7 @@ internal sealed class DockerHost(Machine machine, string compose, SiteProject pr
 
     public async Task UpAsync(bool pulls)
     {
-        if (pulls) await RunAsync($"{compose} pull --quiet");
+        if (pulls) await RunAsync($"{compose} pull --quiet --policy always");
         await RunAsync($"{compose} up --detach --remove-orphans");
         await ReloadNginxAsync();
     }

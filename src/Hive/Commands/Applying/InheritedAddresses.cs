@@ -1,0 +1,49 @@
+using System.Text.Json.Nodes;
+using Hive.Client.Kubernetes;
+using Hive.Compose;
+using Hive.Context;
+using Hive.Objects;
+using Hive.Transfer.Volumes;
+
+namespace Hive.Commands.Applying;
+
+/// <summary>
+/// Gives the lasting addresses of a removed service to the service that now has one of its names. So a proxy
+/// goes on working after a rename, if the old name stays as an alias.
+/// </summary>
+internal sealed class InheritedAddresses(ProjectChange change)
+{
+    /// <summary>Returns the orphans that no service inherits.</summary>
+    public async Task<HiveObject[]> HandOverAsync(KubernetesClient client, CancellationToken cancellation)
+    {
+        List<HiveObject> left = [.. change.Orphans];
+        foreach (Service address in change.Orphans.OfType<Service>().Where(LastingAddress.HasAllPorts))
+        {
+            if (FindHeir(address) is not { } heir) continue;
+            JsonObject Labels() => new() { [ComposeNames.ServiceLabel] = heir.Name };
+            var patch = new JsonObject
+            {
+                ["metadata"] = new JsonObject { ["labels"] = Labels() },
+                ["spec"] = new JsonObject { ["selector"] = Labels() },
+            };
+            ApiAnswer answer = await client.PatchAsync(ObjectReader.PathOf(address), patch, KubernetesClient.MergePatch, cancellation);
+            RefusalException.Demand(answer);
+            Console.WriteLine($"{ObjectReader.TitleOf(address)} now leads to {heir.Name}");
+            left.Remove(address);
+        }
+        return [.. left];
+    }
+
+    private static IEnumerable<string> NamesOf(Service service) => DnsAliases.Of(service).Prepend(service.Name);
+
+    /// <summary>Returns the Service with the names of the heir, or null if there is none.</summary>
+    private Service? FindHeir(Service address)
+    {
+        Service? former = change.Orphans.OfType<Service>().FirstOrDefault(one => one.Name == LiveProject.ServiceOf(address));
+        if (former is null) return null;
+        return change.Translation.Services
+            .Select(service => service.Objects.Single(one => one.Kind == nameof(Service) && one.Name == ComposeNames.Of(service.Name)))
+            .Select(manifest => VolumeObjects.Read<Service>(manifest.Document))
+            .FirstOrDefault(wanted => NamesOf(wanted).Intersect(NamesOf(former)).Any());
+    }
+}
