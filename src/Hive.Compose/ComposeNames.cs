@@ -18,7 +18,7 @@ public static class ComposeNames
     public const string CopiedAnnotation = "compose.hive.io/copied";
 
     /// <summary>As in the Services <c>web-lasting-address</c> and <c>web-lasting-address-2</c>.</summary>
-    public const string AddressSuffix = "-lasting-address";
+    internal const string AddressSuffix = "-lasting-address";
 
     internal const string GroupLabel = "compose.hive.io/volumes", HostnameLabel = "kubernetes.io/hostname";
 

@@ -10,7 +10,7 @@ namespace Hive.Api.Authorization;
 public sealed class NodeRestriction(INodeWorld world)
 {
     /// <summary>Stands for a resource that is related to all nodes while any Service is on a shared network.</summary>
-    internal const string SharedNetworks = "shared-networks";
+    internal const string AnySharedService = "shared-networks";
 
     public const string LeaseNamespace = "kube-node-lease";
 
@@ -30,7 +30,7 @@ public sealed class NodeRestriction(INodeWorld world)
         // The age of a namespace decides whether its pods may use a private image.
         ("", "namespaces", "get") when world.IsRelated(node, request.Resource, "", request.Name) => new(true),
         // The labels of namespaces decide which names the DNS shares among them.
-        ("", "namespaces", "list" or "watch") when world.IsRelated(node, SharedNetworks, "", "") => new(true),
+        ("", "namespaces", "list" or "watch") when world.IsRelated(node, AnySharedService, "", "") => new(true),
         // The labels of namespaces decide which routes a Gateway admits.
         (GatewayApi.Group, GatewayApi.Gateways or GatewayApi.Routes or GatewayApi.Grants, _) or ("", "namespaces", _) =>
             new(request.IsRead && world.IsRelated(node, GatewayApi.Classes, "", "")),

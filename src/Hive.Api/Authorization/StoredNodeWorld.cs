@@ -13,7 +13,7 @@ public sealed class StoredNodeWorld(ObjectStorage storage, ServedResources serve
         return resource switch
         {
             GatewayApi.Classes => new StoredRoutes(storage, served.Current, at).State.GatewayClasses.Count > 0,
-            NodeRestriction.SharedNetworks => storage.Scan<Service>(at, "").Any(service => SharedNetworks.Of(service).Length > 0),
+            NodeRestriction.AnySharedService => storage.Scan<Service>(at, "").Any(service => SharedNetworks.Of(service).Length > 0),
             "pods" => storage.Find<Pod>(at, @namespace, name)?.Value.Spec.NodeName == node,
             "namespaces" => PodsOf(at, node, name).Any(),
             "volumeattachments" => storage.Find<VolumeAttachment>(at, "", name)?.Value.Spec.NodeName == node,

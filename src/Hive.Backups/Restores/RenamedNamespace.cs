@@ -89,6 +89,13 @@ internal sealed class RenamedNamespace(string from, string to)
 
     private static IEnumerable<JsonObject> ContainersOf(JsonObject pod) => pod.Items("initContainers").Concat(pod.Items("containers"));
 
+    /// <summary>The policies of the other members would otherwise admit the copy's pods.</summary>
+    private static void LeaveSharedNetworks(SavedObject space)
+    {
+        JsonObject labels = space.Metadata.Part("labels");
+        labels.Drop([.. labels.Select(label => label.Key).Where(Objects.SharedNetworks.IsLabel)]);
+    }
+
     private SavedObject Rename(SavedObject item, ServiceNames names)
     {
         item.Metadata["annotations"].Drop("kubectl.kubernetes.io/last-applied-configuration");
@@ -97,6 +104,7 @@ internal sealed class RenamedNamespace(string from, string to)
         {
             case "Namespace":
                 item.Metadata.Part("labels")[NameLabel] = to;
+                LeaveSharedNetworks(item);
                 item.Metadata.Part("annotations")[Annotation] = from;
                 break;
             case "Service":

@@ -15,6 +15,8 @@ internal static class NameResolution
         string[] addresses = AddLastingAddresses(service);
         bool usesAddresses = addresses.Length > 0 && UsesLastingAddresses(service);
         if (usesAddresses) annotations = annotations.With(LastingAddress.Annotation, string.Join(',', addresses));
+
+        // With several replicas, a pod must get the addresses of the others too, so its hosts file cannot have the names.
         if (usesAddresses && addresses.Length == 1)
         {
             string ownNames = string.Join(',', aliases.Prepend(service.Name));

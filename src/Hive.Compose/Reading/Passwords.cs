@@ -30,6 +30,7 @@ internal sealed partial class Passwords(Element service)
     public bool AreIn(string text) =>
         LoginInUrl().IsMatch(text)
         || SecretOption().IsMatch(text)
+        || SecretSetting().IsMatch(text)
         || _ofEnvironment.Any(password => text.Contains(password, StringComparison.Ordinal));
 
     [GeneratedRegex(Word + "(?![A-Z])|AUTH$", RegexOptions.IgnoreCase)]
@@ -38,10 +39,15 @@ internal sealed partial class Passwords(Element service)
     [GeneratedRegex("_(FILE|PATH|DIR)$", RegexOptions.IgnoreCase)]
     private static partial Regex PathName();
 
-    /// <summary>Such as <c>--requirepass x</c> or <c>password=x</c>.</summary>
-    [GeneratedRegex(@"--[a-z-]{0,32}" + Word + @" \S|" + Word + @"=\S", RegexOptions.IgnoreCase)]
+    /// <summary>Such as <c>--api-token x</c> or <c>requirepass x</c>.</summary>
+    [GeneratedRegex("(--[a-z-]{0,32}" + Word + @"|requirepass|password) \S", RegexOptions.IgnoreCase)]
     private static partial Regex SecretOption();
 
-    [GeneratedRegex(@"://[^\s/:@]*:[^\s/@]+@")]
+    /// <summary>Such as <c>password=x</c> or <c>"token": "x"</c>.</summary>
+    [GeneratedRegex(Word + @"[""']?\s{0,8}[:=]\s{0,8}\S", RegexOptions.IgnoreCase)]
+    private static partial Regex SecretSetting();
+
+    /// <summary>The second form is that of Go's driver for MySQL.</summary>
+    [GeneratedRegex(@"://[^\s/:@]*:[^\s/@]+@|:[^\s/:@]+@tcp\(")]
     private static partial Regex LoginInUrl();
 }

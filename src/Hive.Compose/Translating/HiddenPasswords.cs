@@ -40,7 +40,9 @@ internal sealed class HiddenPasswords(ServiceScope service)
     /// <summary>Leaves out the labels that get a password from a variable. No program on a node reads labels.</summary>
     public ObjectMeta DropFrom(ObjectMeta metadata)
     {
-        bool HasPassword(Element label) => label.HasPassword || (label.IsFromVariable && _passwords.AreIn(label));
+        static bool IsForLogin(string key) => Passwords.IsName(key) || key.Contains("auth.users", StringComparison.OrdinalIgnoreCase);
+        bool HasPassword(Element label) =>
+            label.HasPassword || (label.IsFromVariable && (IsForLogin(label.Key) || _passwords.AreIn(label)));
 
         IEnumerable<Element> ofDeploy = service["deploy"]?.EntriesOf("labels") ?? [];
         Element[] labels = [.. service.Source.EntriesOf("labels"), .. service.Source.EntriesOf("annotations"), .. ofDeploy];

@@ -21,7 +21,7 @@ internal static class ImageVolumes
         string listed = ImageVolumeGuard.Join(paths);
         if (!AreKept(service))
         {
-            if (paths.Length > 0) service.Remarks.Warn(source, $"no longer mounts the claim for {listed}. The claim keeps its files");
+            if (paths.Length > 0) MentionLostClaim(service, listed);
             return;
         }
         service.PodAnnotations = service.PodAnnotations.With(ImageVolumeGuard.Annotation, ImageVolumeGuard.MustBeMounted);
@@ -30,6 +30,19 @@ internal static class ImageVolumes
         service.PodAnnotations = service.PodAnnotations.With(ComposeNames.ImageVolumesAnnotation, ImageVolumeGuard.Join(known));
         IEnumerable<Element> added = paths.Select(path => source.NewMapping().Set("type", "volume").Set("target", path));
         source.Set("volumes", source.NewList([.. added, .. source.ItemsOf("volumes")]));
+    }
+
+    /// <summary>Under Docker, the first replica keeps its volume when others join it. So only the user may give up the claim.</summary>
+    private static void MentionLostClaim(ServiceScope service, string paths)
+    {
+        bool isChosen = service.Option("image_volumes").IsOff() || Workloads.IsJob(service);
+        if (isChosen)
+        {
+            service.Remarks.Warn(service.Source, $"no longer mounts the claim for {paths}. The claim keeps its files");
+            return;
+        }
+        service.Remarks.Stop(service.Source, $"several replicas would not mount the claim with its files in {paths}. "
+            + "To go on without them, add x-hive: {image_volumes: false}");
     }
 
     private static IEnumerable<string> MountedTargets(ServiceScope service)

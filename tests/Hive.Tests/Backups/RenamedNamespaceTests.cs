@@ -44,6 +44,14 @@ public sealed class RenamedNamespaceTests
     }
 
     [Fact]
+    public void Copy_is_on_no_shared_network()
+    {
+        SavedObject copy = _renamed.Rename(Saved.Read("v1 Namespace shop | labels: {shared-network.hive.io/edge: shop, team: a}"))[0];
+
+        Assert.Equal((null, "a"), (copy.Label("shared-network.hive.io/edge"), copy.Label("team")));
+    }
+
+    [Fact]
     public void Cluster_address_of_the_original_gets_a_warning()
     {
         _renamed.Rename(Saved.Read("v1 ConfigMap shop/a | | data: {a: 10.43.0.7}\nv1 Service shop/db | | spec: {clusterIP: 10.43.0.7}"));

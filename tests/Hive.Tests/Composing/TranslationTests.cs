@@ -170,7 +170,7 @@ public sealed class TranslationTests
     [InlineData("volumes: [/dev:/data], x-hive: {mounts: {/data: skip}}", 1, true)]
     [InlineData("tmpfs: [/data]", 0, true)]
     [InlineData("x-hive: {image_volumes: false}", 0, false)]
-    [InlineData("scale: 2", 0, false)]
+    [InlineData("scale: 2, x-hive: {image_volumes: false}", 0, false)]
     public void A_VOLUME_of_the_image_gets_a_claim_unless_the_file_decides(string keys, int claims, bool isGuarded)
     {
         SampleProject sample = Web(keys, Data);
@@ -180,6 +180,17 @@ public sealed class TranslationTests
 
         Assert.Equal(claims, template.Spec.Volumes.Count(volume => volume.PersistentVolumeClaim is not null));
         Assert.Equal(isGuarded, template.Metadata.Annotations.ContainsKey(ImageVolumeGuard.Annotation));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Several_replicas_are_refused_only_if_a_VOLUME_has_a_claim(bool hasClaim)
+    {
+        SampleProject sample = Web("scale: 2");
+        sample.Images.Volumes["web"] = hasClaim ? ["/data"] : [];
+
+        Assert.Equal(hasClaim, sample.Translate() is null);
     }
 
     [Theory]

@@ -7,6 +7,39 @@ namespace Hive.Tests.Daily;
 /// <summary>What a rollback takes along or names, and what is left of a former pod's log.</summary>
 public sealed partial class DailyCommandTests
 {
+    [Theory]
+    [InlineData("swapped", "ports: ['18090:80']", "ports: ['18091:80']", "ports: ['18091:80']", "ports: ['18090:80']", "port 18090/TCP")]
+    [InlineData("renamed", "networks: [back]", "networks: [back]", "networks: [inner]", "networks: [inner]", "no network with db")]
+    public async Task A_rollback_that_would_cut_a_Compose_service_off_needs_its_neighbour(
+        string project, string firstWeb, string firstDb, string nextWeb, string nextDb, string problem)
+    {
+        string File(string web, string db) => $$"""
+            name: {{project}}
+            services:
+              web: { {{Sleeper}}, scale: 0, {{web}} }
+              db: { {{Sleeper}}, scale: 0, {{db}} }
+            networks: {back: , inner: }
+            """;
+        (await RunAsync("apply -f -", File(firstWeb, firstDb))).Must();
+        (await RunAsync("apply -f -", File(nextWeb, nextDb))).Must();
+
+        (await RunAsync($"rollback -n {project} deploy/web --yes")).MustFail(problem);
+        (await RunAsync($"rollback -n {project} deploy/web deploy/db --yes")).Must();
+    }
+
+    [Fact]
+    public async Task A_Compose_service_keeps_its_data_in_sight_and_goes_back_to_its_own_zero()
+    {
+        static string File(int replicas) =>
+            $"name: scaled\nservices: {{web: {{{Sleeper}, scale: {replicas}, labels: [n={replicas}], volumes: [VOLUME]}}}}"
+                .Replace("VOLUME", "{type: volume, target: /mnt/up, volume: {nocopy: true}}", StringComparison.Ordinal);
+        (await RunAsync("apply -f -", File(0))).Must();
+        (await RunAsync("apply -f -", File(1))).Must();
+
+        (await RunAsync("apply -f -", File(2))).MustFail("would get an empty folder");
+        Assert.Contains("1 -> 0", (await RunAsync("rollback -n scaled deploy/web --yes")).Must().Output, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_Compose_service_goes_back_with_its_network_and_leaves_claims_and_other_services()
     {

@@ -14,8 +14,10 @@ public static class SharedNetworks
     /// <summary>On a namespace, its value is the name of that namespace. So a copy under another name takes no calls.</summary>
     public static string LabelOf(string network) => LabelPrefix + network;
 
+    public static bool IsLabel(string key) => key.StartsWith(LabelPrefix, StringComparison.Ordinal);
+
     public static IEnumerable<string> Of(Namespace space) => space.Metadata.Labels
-        .Where(label => label.Key.StartsWith(LabelPrefix, StringComparison.Ordinal) && label.Value == space.Name)
+        .Where(label => IsLabel(label.Key) && label.Value == space.Name)
         .Select(label => label.Key[LabelPrefix.Length..]);
 
     /// <summary>A network counts only if the Service's namespace is its member.</summary>

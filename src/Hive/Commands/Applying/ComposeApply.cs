@@ -38,7 +38,7 @@ internal sealed class ComposeApply
         await new ClaimFiller(context.Client, input.Namespace, cancellation).CheckAsync(translation.Claims, live);
         await EarlierRelease.MentionAsync(context.Client, cancellation);
         ClaimFiller.MentionCopies(translation.Claims, live, input);
-        var change = new ProjectChange(input, live, translation, live.Orphans(removesOrphans, sparesCommands: true));
+        var change = new ProjectChange(input, live, translation, live.OrphansExceptCommands(removesOrphans));
         change.Check();
         return new(context, change, records);
     }

@@ -12,7 +12,7 @@ internal static class ComposeRemoval
     {
         LiveProject live = await LiveProject.ReadAsync(context.Client, input, cancellation);
         HiveObject[] shared = [.. live.OfActiveServices().Intersect(live.SharedAddresses())];
-        HiveObject[] doomed = [.. live.OfActiveServices().Except(shared), .. live.Orphans(removesOrphans, sparesCommands: false)];
+        HiveObject[] doomed = [.. live.OfActiveServices().Except(shared), .. live.Orphans(removesOrphans)];
         if (doomed.Length == 0) Console.WriteLine($"The project {input.Source.Name} has no services in the namespace {input.Namespace}.");
         await DeleteAsync(context, doomed, cancellation);
         if (shared.Length > 0) Console.WriteLine("The addresses on shared networks stay, because other projects may have them.");

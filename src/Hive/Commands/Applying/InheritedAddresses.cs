@@ -13,7 +13,7 @@ namespace Hive.Commands.Applying;
 /// </summary>
 internal sealed class InheritedAddresses(ProjectChange change)
 {
-    /// <summary>Returns the orphans that no service inherits.</summary>
+    /// <summary>Lets each inherited address lead to its heir. Returns the other orphans.</summary>
     public async Task<HiveObject[]> HandOverAsync(KubernetesClient client, CancellationToken cancellation)
     {
         List<HiveObject> left = [.. change.Orphans];
@@ -36,7 +36,7 @@ internal sealed class InheritedAddresses(ProjectChange change)
 
     private static IEnumerable<string> NamesOf(Service service) => DnsAliases.Of(service).Prepend(service.Name);
 
-    /// <summary>Returns the Service with the names of the heir, or null if there is none.</summary>
+    /// <summary>Finds the wanted Service that has a name of the address's former service. Returns null if there is none.</summary>
     private Service? FindHeir(Service address)
     {
         Service? former = change.Orphans.OfType<Service>().FirstOrDefault(one => one.Name == LiveProject.ServiceOf(address));

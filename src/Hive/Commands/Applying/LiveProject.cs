@@ -150,18 +150,22 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
         OfServices.Where(one => input.Source.Services.Select(ComposeNames.Of).Contains(ServiceOf(one)));
 
     /// <summary>Returns the objects of services that the files no longer have, if they shall go. Otherwise it warns of them.</summary>
-    /// <param name="sparesCommands">Leaves out a <c>hive run</c> that has not ended, which may be a migration.</param>
-    public HiveObject[] Orphans(bool shallGo, bool sparesCommands)
+    public HiveObject[] Orphans(bool shallGo) => ChooseOrWarn([.. OfServices.Where(IsOrphan)], shallGo);
+
+    /// <summary>Like <see cref="Orphans"/>, but it only names a <c>hive run</c> that has not ended, which may be a migration.</summary>
+    public HiveObject[] OrphansExceptCommands(bool shallGo)
     {
         static bool IsRunningCommand(Job job) =>
             job.Metadata.Annotations.ContainsKey(OneOff.Annotation) && job.Status.CompletionTime is null && !HasFailed(job);
 
-        HashSet<string?> spared = sparesCommands ? [.. OfServices.OfType<Job>().Where(IsRunningCommand).Select(ServiceOf)] : [];
-        HiveObject[] orphans = [.. OfServices.Where(one => IsOrphan(one) && !spared.Contains(ServiceOf(one)))];
-        if (shallGo || orphans.Length == 0) return orphans;
-        string names = string.Join(", ", orphans.Select(ServiceOf).Distinct());
-        Console.Error.WriteLine($"Warning: these services stay, though the files do not have them: {names}. --remove-orphans deletes them");
-        return [];
+        Job[] running = [.. OfServices.OfType<Job>().Where(IsRunningCommand)];
+        foreach (Job job in running)
+        {
+            string end = ShellCommand.Cite($"hive delete -n {input.Namespace} {ObjectReader.TitleOf(job)}");
+            Console.Error.WriteLine($"Warning: a command of hive run is still running, as {ServiceOf(job)}. {end} ends it");
+        }
+        HashSet<string?> spared = [.. running.Select(ServiceOf)];
+        return ChooseOrWarn([.. OfServices.Where(one => IsOrphan(one) && !spared.Contains(ServiceOf(one)))], shallGo);
     }
 
     /// <summary>Refuses a service that was renamed while its former self still writes the volume.</summary>
@@ -207,6 +211,14 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
     public static PodTemplateSpec TemplateOf(ServicePlan service) =>
         HiveJson.Read<PodTemplateSpec>(HiveJson.WriteNode(service.Workload.Document["spec"]!["template"]!)).Value!;
 
+    private static HiveObject[] ChooseOrWarn(HiveObject[] orphans, bool shallGo)
+    {
+        if (shallGo || orphans.Length == 0) return orphans;
+        string names = string.Join(", ", orphans.Select(ServiceOf).Distinct());
+        Console.Error.WriteLine($"Warning: these services stay, though the files do not have them: {names}. --remove-orphans deletes them");
+        return [];
+    }
+
     private static bool HasFailed(Job job) => job.Status.Conditions.Any(condition => condition is { Type: "Failed", Status: "True" });
 
     private static bool IsLastingAddress(HiveObject value) => value is Service service && LastingAddress.HasAllPorts(service);
@@ -229,6 +241,11 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
         {
             throw new RefusalException($"{state}, and would get read-only files there. "
                 + $"To keep the claim, add x-hive: {{mounts: {{{path}: volume}}}}. To use the files, first run {deletion}");
+        }
+        if (next.EmptyDir is { Medium: not "Memory" })
+        {
+            throw new RefusalException($"{state}, and each of its replicas would get an empty folder there. "
+                + $"To share the claim, mount a volume with {{name: {claim}, external: true}}. To start without it, first run {deletion}");
         }
         string? nextClaim = next.PersistentVolumeClaim?.ClaimName;
         if (nextClaim is null || nextClaim == claim || !HasClaim(claim) || HasClaim(nextClaim)) return;

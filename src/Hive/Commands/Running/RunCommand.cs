@@ -70,7 +70,7 @@ internal static class RunCommand
         }
     }
 
-    /// <summary>This also follows Ctrl-C, so it has no token. What a killed command leaves is an orphan for the next apply.</summary>
+    /// <summary>This also follows Ctrl-C, so it has no token. The next apply names what a killed command has left.</summary>
     private static async Task RemoveAsync(CommandContext context, ComposeInput project, OneOff oneOff)
     {
         LiveProject live = await LiveProject.ReadAsync(context.Client, project, CancellationToken.None);

@@ -17,6 +17,8 @@ internal sealed class ComposeParts(SavedObject workload)
 
     private static readonly string[] Labels = [ComposeNames.ProjectLabel, ComposeNames.ServiceLabel];
 
+    public SavedObject Workload => workload;
+
     public static bool MayBeWorkload(ApiResource kind) =>
         kind is { Group: "apps", Kind: "Deployment" or "DaemonSet" } or { Group: "batch", Kind: "Job" };
 
@@ -32,7 +34,7 @@ internal sealed class ComposeParts(SavedObject workload)
     public bool Contains(SavedObject item) =>
         !item.Owners.Any()
         && Labels.All(label => item.Label(label) == workload.Label(label))
-        && !item.Name.StartsWith(workload.Label(ComposeNames.ServiceLabel) + ComposeNames.AddressSuffix, StringComparison.Ordinal);
+        && item.Annotation(LastingAddress.AllPortsAnnotation) is null;
 
     /// <summary>Reads the writes of present and deleted parts. A new file changes the workload too, so files are left out.</summary>
     public async Task<List<PastWrite>> ReadWritesAsync(CommandContext context, CancellationToken cancellation)

@@ -10,6 +10,7 @@ internal sealed class UndoSource(CommandContext context, Pruning pruning, Cancel
 {
     private readonly CopyChoices _choices = new() { IsUndo = true, Overwrites = true, Pruning = pruning };
     private readonly List<SavedObject> _saved = [], _present = [];
+    private readonly ComposeConflicts _conflicts = new();
     private bool _knowsClaims = true;
 
     /// <summary>False: of a namespace, only the object itself is restored.</summary>
@@ -17,6 +18,7 @@ internal sealed class UndoSource(CommandContext context, Pruning pruning, Cancel
 
     public Task<CopyPlan> PlanAsync()
     {
+        _conflicts.Refuse();
         IEnumerable<SavedObject> wanted = _saved.Select(CopyForms.BeforeDeletion).Select(KeepRunning);
         var present = new PresentCluster(_present) { KnowsClaims = _knowsClaims };
         return PlanCheck.PlanAsync(context.Client, [.. wanted], present, _choices, cancellation);
@@ -57,6 +59,7 @@ internal sealed class UndoSource(CommandContext context, Pruning pruning, Cancel
         List<SavedObject> now = await content.ReadAsync(context, cancellation);
         if (content.Forbidden is { } skipped) Console.WriteLine($"! not restored with it, because you may not list them: {skipped}");
         _present.AddRange(now);
+        _conflicts.Add(parts, then, now);
         foreach (SavedObject part in then.Where(parts.Contains))
         {
             SavedObject? present = now.Find(item => item.Key == part.Key);
@@ -76,7 +79,8 @@ internal sealed class UndoSource(CommandContext context, Pruning pruning, Cancel
     {
         if (then.Type != "Deployment.apps" || (int?)then.Spec["replicas"] != 0) return then;
         bool scalesItself = then.Spec["template"]?["metadata"]?["annotations"]?[Objects.RestartOnFailure.Annotation] is not null;
-        if (!scalesItself || _present.Find(item => item.Key == then.Key) is not { } now) return then;
+        bool isZeroInFile = (int?)Objects.LastApplied.Read(then.Json)?["spec"]?["replicas"] == 0;
+        if (!scalesItself || isZeroInFile || _present.Find(item => item.Key == then.Key) is not { } now) return then;
         SavedObject running = then.Clone();
         running.Spec["replicas"] = now.Spec["replicas"]?.DeepClone();
         return running;
