@@ -54,6 +54,46 @@ public sealed class ComposeTests(ITestOutputHelper output) : IAsyncLifetime
         await LoadAndRunOnceAsync();
     }
 
+    [Fact]
+    public async Task Tag_changes_only_by_a_pull_and_a_large_folder_arrives()
+    {
+        const string ApplyNews = "apply -f news --wait --settle 0s";
+        _machine = await LoneMachine.StartAsync("runc");
+        await using ScriptedRegistry registry = await ScriptedRegistry.StartAsync(Workload.BindRegistry(_machine.Place));
+        void Publish(string page)
+        {
+            byte[] layer = LayerOf("www", page);
+            registry.Publish("latest", TestLayers.Config(new JsonObject { ["Env"] = new JsonArray("PATH=/bin") }, layer), [layer]);
+        }
+        async Task<string> ReadAsync() => await MustAsync("exec --compose news web -- cat /www/index.html /site/page");
+
+        Publish("old ");
+        Write("news/site/photo", new string('x', 200_000));
+        Write("news/site/page", "first");
+        Write("news/compose.yaml", $"""
+            services:
+              web:
+                image: {registry.Address.Authority}/news
+                command: sleep 3600
+                stop_signal: SIGKILL
+                volumes: ["./site:/site:ro"]
+            """);
+        await _machine.Client.UntilNodesAreReadyAsync(1);
+        await MustAsync(ApplyNews);
+
+        Publish("new ");
+        Write("news/site/page", "second");
+        await MustAsync(ApplyNews);
+        Assert.Equal("old second", await ReadAsync());
+
+        await MustAsync(ApplyNews + " --pull");
+        Assert.Equal("new second", await ReadAsync());
+
+        await MustAsync("rollback -n news deploy/web --yes --wait --settle 0s");
+        await MustAsync("restart --compose news web --wait --settle 0s");
+        Assert.Equal("old second", await ReadAsync());
+    }
+
     /// <summary>One project passes its visitors to the replicas of another one, at an address that it resolves once.</summary>
     [Fact]
     public async Task Projects_share_a_network_and_a_wait_asks_the_front()
@@ -277,9 +317,8 @@ public sealed class ComposeTests(ITestOutputHelper output) : IAsyncLifetime
         await MustAsync("image push ./source.tar --name store");
     }
 
-    private void Build(string folder, string page, JsonObject? volumes = null)
-    {
-        byte[] system = TestLayers.Of(
+    private static byte[] LayerOf(string folder, string page) =>
+        TestLayers.Of(
         [
             TestLayers.File("bin/busybox", File.ReadAllBytes("/bin/busybox"), 0b111_101_101),
             .. "sh cat chmod cp httpd id mkdir mv printf rm sed sleep tar timeout wget".Split(' ')
@@ -289,9 +328,12 @@ public sealed class ComposeTests(ITestOutputHelper output) : IAsyncLifetime
             new PaxTarEntry(TarEntryType.RegularFile, "data/stock") { Uid = Clerk, DataStream = new MemoryStream("apples"u8.ToArray()) },
             TestLayers.File($"{folder}/index.html", page),
         ]);
+
+    private void Build(string folder, string page, JsonObject? volumes = null)
+    {
         using FileStream file = File.Create($"{Folder}/source.tar");
         var defaults = new JsonObject { ["Env"] = new JsonArray("PATH=/bin"), ["Volumes"] = volumes };
-        TestLayers.Archive("shop:latest", defaults, system).CopyTo(file);
+        TestLayers.Archive("shop:latest", defaults, LayerOf(folder, page)).CopyTo(file);
     }
 
     private void Write(string name, string text)

@@ -52,7 +52,7 @@ public static class Workload
     }
 
     /// <summary>The registry runs in this process, and listens on the machine's loopback.</summary>
-    private static Socket BindRegistry(string place)
+    public static Socket BindRegistry(string place)
     {
         Socket? socket = null;
         Assert.Equal("", Inside.Run(place, () =>
