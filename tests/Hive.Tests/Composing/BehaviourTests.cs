@@ -160,6 +160,20 @@ public sealed class BehaviourTests
     }
 
     [Theory]
+    [InlineData("docker.io/library/nginx@sha256:2", "sha256:2")]
+    [InlineData("docker://sha256:1", null)]
+    public void Pull_waits_for_a_digest_that_comes_after_the_end_of_its_pod(string laterId, string? digest)
+    {
+        static Pod Ended(string imageId) =>
+            new() { Status = new() { Phase = PodPhase.Failed, ContainerStatuses = [new() { ImageID = imageId }] } };
+        var watch = new PullWatch("nginx", isRenewed: true);
+
+        Assert.Null(watch.Observe(Ended(""), TimeSpan.Zero));
+        Assert.Null(watch.Observe(Ended("docker://sha256:1"), TimeSpan.FromSeconds(1)));
+        Assert.Equal((digest, null), watch.Observe(Ended(laterId), TimeSpan.FromMinutes(1)));
+    }
+
+    [Theory]
     [InlineData("docker.io/library/nginx@sha256:1", "nginx:1", "sha256:1")]
     [InlineData("nas:5000/app@sha256:1", "nas:5000/app", "sha256:1")]
     [InlineData("docker.io/library/other@sha256:1", "nginx:1", null)]

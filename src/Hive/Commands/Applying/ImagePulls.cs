@@ -20,7 +20,6 @@ internal sealed class ImagePulls(CommandContext context, ComposeInput input, Wai
     private const string Label = "compose.hive.io/pulls-for";
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200), LongestPull = TimeSpan.FromHours(1);
-    private static readonly string[] Failures = ["ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName"];
 
     private string Pods => $"/api/v1/namespaces/{input.Namespace}/pods";
 
@@ -37,6 +36,10 @@ internal sealed class ImagePulls(CommandContext context, ComposeInput input, Wai
         foreach (var alike in open.GroupBy(service => (service.Pull!.Image, IsRenewed: IsRenewed(service))))
         {
             (string? digest, string? problem) = await AskNodeAsync(alike.First(), live, alike.Key.IsRenewed);
+            bool hadDigest = alike.Any(service => input.Images.Digests.GetValueOrDefault(service.Name) is not null);
+
+            // With the plain tag, each node would run whichever version it has.
+            if (digest is null && hadDigest) problem ??= "the node names no digest for it";
             if (problem is not null && mustPull)
             {
                 throw new RefusalException($"{alike.Key.Image} cannot be pulled: {problem}. No service was changed");
@@ -73,7 +76,7 @@ internal sealed class ImagePulls(CommandContext context, ComposeInput input, Wai
         Pod pod = VolumeObjects.Read<Pod>(created.Body!);
         try
         {
-            return await AwaitImageAsync(ObjectReader.PathOf(pod), service.Pull.Image);
+            return await AwaitImageAsync(ObjectReader.PathOf(pod), service.Pull.Image, isRenewed);
         }
         finally
         {
@@ -81,27 +84,18 @@ internal sealed class ImagePulls(CommandContext context, ComposeInput input, Wai
         }
     }
 
-    private async Task<(string? Digest, string? Problem)> AwaitImageAsync(string path, string image)
+    private async Task<(string? Digest, string? Problem)> AwaitImageAsync(string path, string image, bool isRenewed)
     {
+        var watch = new PullWatch(image, isRenewed);
         long start = TimeProvider.System.GetTimestamp();
-        while (TimeProvider.System.GetElapsedTime(start) < wait.Timeout)
+        while (TimeProvider.System.GetElapsedTime(start) is var elapsed && elapsed < wait.Timeout)
         {
             ApiAnswer answer = await context.Client.GetAsync(path, cancellation);
             if (answer.Code == 404) return (null, "the pod that pulls it was deleted");
-            Pod pod = answer.Ok ? VolumeObjects.Read<Pod>(answer.Body!) : new Pod();
-            if (pod.Status.ContainerStatuses is [{ ImageID.Length: > 0 } pulled]) return (ImageFacts.DigestIn(pulled.ImageID, image), null);
-            if (FindProblem(pod) is { } problem) return (null, problem);
+            if (answer.Ok && watch.Observe(VolumeObjects.Read<Pod>(answer.Body!), elapsed) is { } result) return result;
             await Task.Delay(Pause, cancellation);
         }
         return (null, "--timeout is over before a node has it");
-    }
-
-    private static string? FindProblem(Pod pod)
-    {
-        ContainerStateWaiting? waiting = pod.Status.ContainerStatuses.Select(container => container.State.Waiting).FirstOrDefault();
-        if (waiting is not null && Failures.Contains(waiting.Reason)) return waiting.Message;
-        if (pod.Status.Phase == PodPhase.Failed) return $"the node names no digest. {pod.Status.Message}".TrimEnd();
-        return pod.Status.Conditions.FirstOrDefault(condition => condition.Reason == "Unschedulable")?.Message;
     }
 
     /// <summary>The pod has none of the service's labels, so it gets no calls.</summary>
