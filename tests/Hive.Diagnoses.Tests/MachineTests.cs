@@ -142,6 +142,22 @@ public sealed class MachineTests
     }
 
     [Theory]
+    [InlineData("Error", true)]
+    [InlineData(NodeLoss.ExitReason, false)]
+    public void Container_that_runs_again_after_a_second_power_cut_has_not_crashed(string reason, bool hasCrashed)
+    {
+        Node(Ready);
+        var start = Time.From(_world.Now.AddMinutes(-3));
+        string end = $"{{exitCode: 255, reason: {reason}, startedAt: '{start}', finishedAt: {_world.Stamp}}}";
+        _world.Put("{kind: Pod, metadata: {name: p}, spec: {nodeName: n1, containers: [{name: main}]}, status: {phase: Running, "
+            + "conditions: [" + Ready + "], containerStatuses: [{name: main, ready: true, restartCount: 2, "
+            + "state: {running: {startedAt: " + _world.Stamp + "}}, lastState: {terminated: " + end + "}}]}}");
+        _world.Pass(2);
+
+        Assert.Equal(hasCrashed, Why(ClusterFacts.None).Any(diagnosis => diagnosis.Rule == "crash"));
+    }
+
+    [Theory]
     [InlineData("NodeShutdown", "node n1 was shut down")]
     [InlineData("NodeStatusUnknown", "the drone of node n1 was stopped; its pods keep their traffic, and are replaced in 3 min")]
     [InlineData("MachineSilent", "node n1 does not answer")]

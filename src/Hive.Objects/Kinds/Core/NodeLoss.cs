@@ -6,6 +6,9 @@ public static class NodeLoss
     /// <summary>The reason of the condition Ready after the node's session has ended.</summary>
     public const string SilentReason = "NodeStatusUnknown";
 
+    /// <summary>The reason of a container that its engine has lost in a power cut. A kubelet with containerd shows the same.</summary>
+    public const string ExitReason = "Unknown";
+
     /// <summary>The condition of a silent node whose pods stay, and the only reason with which they keep their traffic.</summary>
     public const string HoldType = "EvictionHeld", NoReadyNode = "NoReadyNode";
 
