@@ -63,7 +63,10 @@ internal static class ContainerStatuses
     {
         if (!context.Memory.IsEndShown || current is not { Phase: ContainerPhase.Exited }) return null;
         ContainerStatus? shown = Shown(context, current.Name);
-        return shown?.State.Terminated?.ContainerID == $"{context.Node.RuntimeName}://{current.RuntimeId}" ? shown : null;
+        if (shown?.State.Terminated?.ContainerID != $"{context.Node.RuntimeName}://{current.RuntimeId}") return null;
+
+        // A failed start can be reported before the engine has named the image's digest.
+        return current.ImageDigest.Length > 0 ? shown with { ImageID = current.ImageDigest } : shown;
     }
 
     /// <summary>As with a kubelet, a pulled image is named by its repository and digest. Any other has the runtime's id.</summary>
