@@ -105,7 +105,7 @@ internal sealed class FrontTrial(KubernetesClient client, CancellationToken canc
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            // A proxy waits long for an address that nobody has. Another program may speak no HTTP.
+            // A proxy is silent while it calls a dead backend. Other programs may be silent because they speak no HTTP.
             bool speaksHttp = _speakingHttp.Contains((pod.Metadata.Uid, port)) || (IsProxy(pod) && HttpPorts.Contains(port));
             if (!speaksHttp) return null;
             _timeout = _timeout * 2 < LongestTimeout ? _timeout * 2 : LongestTimeout;
