@@ -423,6 +423,8 @@ public sealed class DroneNode
 
     private void TakeRenewed(DroneInput.Renewed renewed)
     {
+        // Queens that went back have this session again, although it had ended and its pods were replaced.
+        if (_clock.IsRenewed) DoubtUniquePodsAfterGap();
         _clock.Renewed(renewed.Sequence, renewed.TimeToLive);
         if (_renewAt is null || _renewal is not { } newest || newest.Sequence != renewed.Sequence) return;
         _renewAt = newest.SentAt + DroneLimits.RenewalPause(renewed.TimeToLive);
@@ -438,9 +440,15 @@ public sealed class DroneNode
         foreach (PodState state in _pods.Values)
         {
             if (_clock.IsRenewed && state.Acknowledged is not null) state.Acknowledged = [];
-            state.MayBeReplaced |= state.Desired is { Unique: true } && _clock.Passed(_now.Host);
             state.MayBeReplaced |= _standing == NameStanding.Refused && state is { Desired.IsStatic: false, Memory.Released: false };
         }
+        DoubtUniquePodsAfterGap();
+    }
+
+    private void DoubtUniquePodsAfterGap()
+    {
+        if (!_clock.Passed(_now.Host)) return;
+        foreach (PodState state in _pods.Values) state.MayBeReplaced |= state.Desired is { Unique: true };
     }
 
     private void TakeReported(DroneInput.Reported reported)
@@ -563,7 +571,7 @@ public sealed class DroneNode
         public PodUid SentAs { get; set; }
 
         /// <summary>
-        /// True for a fenced pod after a gap between two sessions, and for each pod after a removal of the node,
+        /// True for a fenced pod after the session's deadline has passed, and for each pod after a removal of the node,
         /// until the queens accept its status.
         /// They may have started it elsewhere, and the watch of pods may not have said so yet.
         /// </summary>

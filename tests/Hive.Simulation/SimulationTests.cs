@@ -28,6 +28,10 @@ public sealed class PodSimulationTests
         Assert.Null(Run.Execute(new RunOptions(51400027) { Scenario = Scenario.Pods }).Broken);
 
     [Fact]
+    public void Unique_pod_does_not_start_again_under_a_session_that_queens_of_the_past_renew() =>
+        Assert.Null(Run.Execute(new RunOptions(314738439) { Scenario = Scenario.Pods }).Broken);
+
+    [Fact]
     public void No_seed_breaks_a_promise_about_pods()
     {
         for (ulong seed = 1; seed <= 10; seed++)
