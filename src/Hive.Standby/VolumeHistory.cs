@@ -70,6 +70,7 @@ public sealed class VolumeHistory
     /// <summary>Finds the moment up to which a snapshot has all writes of the present data. Returns null if none is known.</summary>
     public SnapshotId? FindLastShared(SnapshotPlace place)
     {
+        if (IsDisplaced(place.Snapshot)) return null;
         HistoryComparison comparison = CompareWithPresent(place);
         if (comparison.Relation == HistoryRelation.Unknown) return Earlier(place.Snapshot, _trunk[0].Base?.Snapshot);
 

@@ -33,5 +33,6 @@ public sealed class BranchHistoryTests
         ClusterEpoch first = default(ClusterEpoch).Next(new WallTime(1000));
 
         Assert.True(first.Next(new WallTime(5)) > first);
+        Assert.NotEqual(first.Next(new WallTime(5)), first.Next(new WallTime(6)));
     }
 }

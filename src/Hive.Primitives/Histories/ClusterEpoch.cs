@@ -14,7 +14,14 @@ public readonly record struct ClusterEpoch(long Value) : IComparable<ClusterEpoc
     /// Returns an epoch that is later than this one, whatever the clock says. The clock orders two
     /// decisions that were made without knowledge of each other.
     /// </summary>
-    public ClusterEpoch Next(WallTime now) => new(Math.Max(checked(Value + 1), now.Ticks));
+    public ClusterEpoch Next(WallTime now)
+    {
+        if (now.Ticks > Value) return new(now.Ticks);
+
+        // A clock that is behind cannot order two decisions, but its fraction of a second tells them apart.
+        long fraction = Math.Abs(now.Ticks % TimeSpan.TicksPerSecond);
+        return new(checked(Value + 1 + fraction));
+    }
 
     public int CompareTo(ClusterEpoch other) => Value.CompareTo(other.Value);
     public static bool operator <(ClusterEpoch left, ClusterEpoch right) => left.Value < right.Value;

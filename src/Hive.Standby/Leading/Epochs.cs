@@ -53,7 +53,7 @@ public static class Epochs
             Retired = [.. record.Nodes.Where(node => node != primary && node != standby)],
             Branches = new VolumeHistory(record).With(branch),
             Base = start?.Snapshot,
-            Reached = null,
+            Reached = start,
             Protected = null,
             Setback = null,
             Final = null,

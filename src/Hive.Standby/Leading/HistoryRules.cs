@@ -218,7 +218,7 @@ internal static class HistoryRules
         foreach (string node in record.Nodes.Where(node => volume.CurrentReportOf(node) is not null))
         {
             if (volume.StraysOn(node).LastOrDefault() is not { } stray) continue;
-            SnapshotId? backTo = volume.History.IsDisplaced(stray) ? null : volume.History.FindLastShared(volume.Locate(node, stray));
+            SnapshotId? backTo = volume.History.FindLastShared(volume.Locate(node, stray));
             bool hasOwnCopy = stray.Epoch != record.Epoch && volume.ReportOf(node)!.OwnEpochs?.Contains(stray.Epoch) == true;
             return new StandbyFork(node, stray, group.UnixSeconds, backTo) { HasOwnCopy = hasOwnCopy };
         }

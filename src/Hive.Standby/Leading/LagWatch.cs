@@ -45,7 +45,7 @@ public sealed class LagWatch
         bool keepsUp = record is { HasCopy: true, LateSince: null };
         bool areNew = _positions is { } known && known != (record.Reached, record.Protected);
         if (areNew) NotedAt = keepsUp ? ProtectedAt : group.Now;
-        if (record.Reached is null) NotedAt = null;
+        if (record.Reached?.Snapshot.Epoch != record.Epoch) NotedAt = null;
         _positions = (record.Reached, record.Protected);
 
         SnapshotPlace? reported = volume.CurrentPrimaryReport?.Protected is { } sent ? volume.Locate(record.Primary, sent) : null;

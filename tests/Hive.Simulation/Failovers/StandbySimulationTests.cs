@@ -43,6 +43,14 @@ public sealed class StandbySimulationTests
         Assert.Null(Run.Execute(new RunOptions(77296658) { Scenario = Scenario.Machines }).Broken);
 
     [Fact]
+    public void Old_folder_is_no_backup_in_an_epoch_without_snapshots() =>
+        Assert.Null(Run.Execute(new RunOptions(202455059) { Scenario = Scenario.Standby }).Broken);
+
+    [Fact]
+    public void Copy_from_before_a_repetition_of_numbers_has_no_stated_moment() =>
+        Assert.Null(Run.Execute(new RunOptions(202455170) { Scenario = Scenario.Standby }).Broken);
+
+    [Fact]
     public void Deleted_copy_of_a_former_primary_is_found() =>
         Assert.True(MutantTable.IsNoticed(Mutant.FormerCopyIsNotKept, from: 1, limit: 30));
 }

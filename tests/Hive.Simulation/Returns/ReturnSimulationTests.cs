@@ -14,6 +14,10 @@ public sealed class ReturnSimulationTests
         }
     }
 
+    [Fact]
+    public void Two_recoveries_under_clocks_that_are_behind_begin_different_epochs() =>
+        Assert.Null(Run.Execute(new RunOptions(274020379) { Scenario = Scenario.Returns }).Broken);
+
     [Theory]
     [InlineData(nameof(Mutant.HistoriesAreNotCompared))]
     [InlineData(nameof(Mutant.SoleVoterNeverYields))]

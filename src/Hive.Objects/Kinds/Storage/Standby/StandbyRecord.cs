@@ -36,7 +36,7 @@ public sealed record StandbyRecord
     /// <summary>The recent branches, in the order of their start. The last one is the present data. Earlier releases drop them.</summary>
     public IReadOnlyList<VolumeBranch> Branches { get => field ?? []; init; }
 
-    /// <summary>A recent snapshot of this epoch. A primary that lacks it went back.</summary>
+    /// <summary>A recent snapshot of this epoch, or at first its base. A primary that lacks it went back.</summary>
     public SnapshotPlace? Reached { get; init; }
 
     /// <summary>A recent snapshot that a standby has confirmed. A standby that lacks it went back.</summary>
