@@ -259,6 +259,12 @@ public sealed record ContainerSpec
     /// Runtime id of a container whose processes this one can see. Null if it sees only its own.
     /// </summary>
     public string? ProcessesOf { get; init; }
+
+    /// <summary>True if the next attempt gets the writable layer, so that it must outlast a power cut.</summary>
+    public bool KeepsFiles { get; init; }
+
+    /// <inheritdoc cref="Order.StartContainer.Predecessor"/>
+    public string? Predecessor { get; init; }
     public bool Tty { get; init; }
     public bool Stdin { get; init; }
     public bool StdinOnce { get; init; }

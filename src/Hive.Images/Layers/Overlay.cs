@@ -24,17 +24,19 @@ public static partial class Overlay
 
     /// <summary>Mounts a new overlay at <see cref="Merged"/>. Earlier changes in the folder are deleted.</summary>
     /// <param name="layers">Folders, the lowest first.</param>
+    /// <param name="keepsChanges">Earlier changes stay, and what a program syncs is durable.</param>
     /// <exception cref="IOException">The kernel refuses.</exception>
-    public static void Mount(string folder, IReadOnlyList<string> layers)
+    public static void Mount(string folder, IReadOnlyList<string> layers, bool keepsChanges = false)
     {
         string[] own = [Changes(folder), Path.Combine(folder, "work"), Merged(folder), Path.Combine(folder, "empty")];
         if (Directory.Exists(Merged(folder))) Mounts.Clear(Merged(folder));
-        foreach (string part in own)
+        bool hasChanges = keepsChanges && Directory.Exists(Changes(folder));
+        foreach (string part in hasChanges ? own[1..] : own)
         {
             FileTree.Delete(part);
             Directory.CreateDirectory(part);
         }
-        File.SetUnixFileMode(own[0], UsualFolder);
+        if (!hasChanges) File.SetUnixFileMode(own[0], UsualFolder);
         var opened = new List<DirectoryHandle>();
         try
         {
@@ -43,7 +45,7 @@ public static partial class Overlay
             string lower = string.Join(':', opened.Skip(2).Select(layer => layer.Path));
             string options = $"upperdir={opened[0].Path},workdir={opened[1].Path},lowerdir={lower},{Plain}";
             // Unless it is volatile (Linux 5.10), an overlay flushes the whole disk when it is unmounted.
-            if (mount("overlay", Merged(folder), "overlay", 0, $"{options},volatile") == 0) return;
+            if (mount("overlay", Merged(folder), "overlay", 0, keepsChanges ? options : $"{options},volatile") == 0) return;
             if (Marshal.GetLastPInvokeError() == Invalid && mount("overlay", Merged(folder), "overlay", 0, options) == 0) return;
             throw new IOException($"cannot mount an overlay in {folder}: {Marshal.GetLastPInvokeErrorMessage()}. "
                 + "The drone's folder must be on a local file system such as ext4 or XFS, and the kernel needs overlayfs");

@@ -35,6 +35,25 @@ public abstract class EnginePodTests(IContainerEngine engine)
         await drone.UntilAsync("runs", () => drone.Queens.StatusOf("numbered").Phase == "Running");
     }
 
+    [Theory]
+    [InlineData("true", "+ gone")]
+    [InlineData("false", "fresh")]
+    public async Task Container_that_starts_again_has_its_files_only_if_the_pod_keeps_them(string keeps, string wanted)
+    {
+        const string Script = """
+            if [ -e /mark ]; then [ -e /bin/cat ] || echo "$(busybox cat /mark) gone"; exec sleep 600; fi
+            echo -n + >/mark; busybox rm /bin/cat; echo fresh; exit 1
+            """;
+        await engine.ImportAsync("local/keeper:1", "0");
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync(engine.Runtime, engine.Socket);
+        Pod pod = Box("keeper", Script, container => container);
+        drone.Queens.Put(pod with { Metadata = pod.Metadata with { Annotations = StringMap.Of((KeptFiles.Annotation, keeps)) } });
+
+        await drone.UntilAsync("restarted", () => Of(drone, "keeper")?.RestartCount > 0);
+
+        Assert.Equal(wanted + "\n", await drone.LogAsync("keeper/main", 1));
+    }
+
     /// <summary>Until the queens know of its end, the pod holds what a finished pod of version 0.3.0 holds.</summary>
     [Theory]
     [InlineData(false)]

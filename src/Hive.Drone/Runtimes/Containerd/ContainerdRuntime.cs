@@ -202,12 +202,13 @@ public sealed class ContainerdRuntime : IContainerRuntime
         string? unsynced = await _layers.SyncOnceAsync(spec.ImageId, cancellation);
         if (unsynced is not null) return OrderOutcome.Retry(ContainerFailed, unsynced);
         if (spec.StartBefore is { } end && HostClock.Now() >= end) return OrderOutcome.TooLate;
+        OrderWarning[] warnings = await LayerHandover.RunAsync(this, spec, id, cancellation);
         LimitProcesses(id, spec, isStarted: false);
         ContainerdAnswer<Cri.Empty> started = await StartAsync(id, spec.StartBefore, cancellation);
         LimitProcesses(id, spec, isStarted: true);
         if (started.Ok || (await StatusAsync(id, cancellation))?.Status.State == Cri.ContainerState.ContainerRunning)
         {
-            return OrderOutcome.Done;
+            return OrderOutcome.Done with { Warnings = warnings };
         }
         return new OrderOutcome(OrderResult.Refused, "RunContainerError", started.Message,
             ExitCode: StartFailures.ExitCode(started.Message));

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Hive.Drone.Pods;
+using Hive.Images.Layers;
 using Hive.Platform;
 
 namespace Hive.Drone.Runtimes.Process;
@@ -27,6 +28,10 @@ internal sealed class PlainContainers(ProcessMachine machine, ContainerFiles con
         string[] groups = machine.Groups?.Make(id, spec, endsAsWhole: false) ?? [];
         var record = ContainerRecordFile.Of(id, spec, image, groups);
         containers.Write(id, record);
+        if (ContainerId.TryParse(spec.Predecessor ?? "", out ContainerId ended))
+        {
+            LayerHandover.Move(Overlay.Changes(machine.Paths.Container(ended)), Overlay.Changes(machine.Paths.Container(id)));
+        }
         Describe(id, spec, image, groups).WriteTo(machine.Paths.CellSpec(id));
         ShimStart start = await ShimStart.RunAsync(machine.Cell, machine.Paths.CellSpec(id), StartTimeout, cancellation);
         bool notAllowed = start.Problem.EndsWith("errno 13", StringComparison.Ordinal);

@@ -157,6 +157,8 @@ internal sealed class ContainerSpecs(IContainerRuntime runtime, ContainerMounts 
             SeccompProfile = seccomp,
             AppArmorProfile = AppArmorOf(own?.AppArmorProfile ?? shared?.AppArmorProfile),
             ProcessesOf = order.ProcessesOf,
+            KeepsFiles = KeptFiles.AreWanted(pod),
+            Predecessor = order.Predecessor,
             Tty = container.Tty,
             Stdin = container.Stdin,
             StdinOnce = container.StdinOnce,

@@ -31,7 +31,7 @@ internal static class OciBundle
     {
         foreach (MountSpec mount in spec.Mounts.Where(mount => mount.Propagation is not null)) CheckPropagation(mount);
         if (spec.HostNetwork) spec = spec with { Hostname = System.Net.Dns.GetHostName() };
-        Overlay.Mount(bundle, views?.OfLayers(image.Layers) ?? image.Layers);
+        Overlay.Mount(bundle, views?.OfLayers(image.Layers) ?? image.Layers, spec.KeepsFiles);
         // runc refuses a root whose path has a link, and the data folder may be one.
         string root = RootedPath.Resolve("", Overlay.Merged(bundle));
         views?.GiveToPod(root);

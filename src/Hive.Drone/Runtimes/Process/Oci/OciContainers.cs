@@ -114,8 +114,10 @@ internal sealed class OciContainers
         _containers.Write(id, record);
         SandboxRecord? sandbox = _sandboxes.Find(id.Pod);
         MappedViews? views = PodUsers.Of(_paths, spec) is { } users ? new MappedViews(id, users) : null;
+        string? former = ContainerId.TryParse(spec.Predecessor ?? "", out ContainerId ended) ? _paths.Container(ended) : null;
         try
         {
+            if (former is not null) MoveLayer(former, bundle);
             OciBundle.Write(bundle, spec, image, _machine.Groups.PathOf(id, spec), place => _shares.Join(place, spec) with
             {
                 Network = sandbox?.Network,
@@ -127,6 +129,7 @@ internal sealed class OciContainers
         catch (Exception failure) when (failure is ContainerRefusedException or IOException)
         {
             await DismantleAsync(id, record, cancellation);
+            if (Directory.Exists(former)) MoveLayer(bundle, former);
             _containers.Delete(id);
             return OrderOutcome.Retry(NotCreated, failure.Message);
         }
@@ -136,6 +139,12 @@ internal sealed class OciContainers
         if (start.Outcome is { } outcome) return outcome;
         string problem = OciProgram.ErrorIn(bundle) ?? start.Problem;
         return _containers.Refuse(id, record, problem, StartFailures.ExitCode(problem.ToLowerInvariant()));
+    }
+
+    private static void MoveLayer(string fromBundle, string toBundle)
+    {
+        if (Directory.Exists(Overlay.Merged(fromBundle))) Mounts.Clear(Overlay.Merged(fromBundle));
+        LayerHandover.Move(Overlay.Changes(fromBundle), Overlay.Changes(toBundle));
     }
 
     private CellSpec Supervise(ContainerId id, ContainerSpec spec, OciProgram program, string[] groups)
