@@ -33,6 +33,9 @@ internal sealed record Element(SourceLine Place)
     /// <summary>True if the text names a variable that is a password by its name, also if the default is used.</summary>
     public bool HasPassword { get; init; }
 
+    /// <summary>True if the text has the value of a variable, and that is not only a port.</summary>
+    public bool MayBeSecret { get; init; }
+
     public bool IsRead { get; private set; }
 
     /// <summary>The keys that were looked for. One of them may be what a misspelt key means.</summary>
@@ -104,8 +107,14 @@ internal sealed record Element(SourceLine Place)
     /// <summary>The mapping of a key, which is added if it is missing.</summary>
     public Element Section(string key) => this[key] ?? Set(key, NewMapping()).Require(key);
 
-    public Element NewText(string? text) =>
-        new(Place) { Key = Key, Scalar = text, IsFromVariable = IsFromVariable, HasPassword = HasPassword };
+    public Element NewText(string? text) => new(Place)
+    {
+        Key = Key,
+        Scalar = text,
+        IsFromVariable = IsFromVariable,
+        HasPassword = HasPassword,
+        MayBeSecret = MayBeSecret,
+    };
 
     public Element NewList(IEnumerable<Element> items) => new(Place) { Key = Key, Sequence = [.. items] };
 

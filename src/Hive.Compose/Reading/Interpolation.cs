@@ -8,14 +8,20 @@ internal sealed class Interpolation(Func<string, string?> lookUp, Remarks remark
     /// <summary>Variables that repeat each other would grow without these limits.</summary>
     private const int MostDepth = 32, MostCharacters = 1 << 20;
 
-    private int _valuesUsed, _passwordsNamed;
+    private int _valuesUsed, _portsUsed, _passwordsNamed;
 
     public Element Apply(Element document) => document.Copy(element =>
     {
         if (element.Scalar is not { } text) return element;
-        (int values, int passwords) = (_valuesUsed, _passwordsNamed);
+        (int values, int ports, int passwords) = (_valuesUsed, _portsUsed, _passwordsNamed);
         string expanded = Expand(text, element.Place);
-        return element with { Scalar = expanded, IsFromVariable = _valuesUsed > values, HasPassword = _passwordsNamed > passwords };
+        return element with
+        {
+            Scalar = expanded,
+            IsFromVariable = _valuesUsed > values,
+            HasPassword = _passwordsNamed > passwords,
+            MayBeSecret = _valuesUsed - values > _portsUsed - ports,
+        };
     });
 
     public string Expand(ReadOnlySpan<char> text, SourceLine place, int depth = 0)
@@ -74,6 +80,7 @@ internal sealed class Interpolation(Func<string, string?> lookUp, Remarks remark
         string? value = lookUp(name);
         if (value is null) remarks.Warn(place, $"the variable {name} is not set, so it is empty");
         else _valuesUsed++;
+        if (name.EndsWith("PORT", StringComparison.OrdinalIgnoreCase) && ushort.TryParse(value, out _)) _portsUsed++;
         return value ?? "";
     }
 

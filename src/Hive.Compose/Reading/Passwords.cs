@@ -27,10 +27,14 @@ internal sealed partial class Passwords(Element service)
         return parts.Any(part => part.HasPassword) || AreIn(string.Join(' ', parts.Select(part => part.Scalar)));
     }
 
+    /// <summary>True if a command may have a password. As in <c>environment</c>, the value of any variable may be one.</summary>
+    public bool MayBeIn(Element? command) => AreIn(command) || command?.Descendants().Any(part => part.MayBeSecret) == true;
+
     public bool AreIn(string text) =>
         LoginInUrl().IsMatch(text)
         || SecretOption().IsMatch(text)
         || SecretSetting().IsMatch(text)
+        || ShortOption().IsMatch(text)
         || _ofEnvironment.Any(password => text.Contains(password, StringComparison.Ordinal));
 
     [GeneratedRegex(Word + "(?![A-Z])|AUTH$", RegexOptions.IgnoreCase)]
@@ -46,6 +50,10 @@ internal sealed partial class Passwords(Element service)
     /// <summary>Such as <c>password=x</c> or <c>"token": "x"</c>.</summary>
     [GeneratedRegex(Word + @"[""']?\s{0,8}[:=]\s{0,8}\S", RegexOptions.IgnoreCase)]
     private static partial Regex SecretSetting();
+
+    /// <summary>The clients of the usual databases, and curl.</summary>
+    [GeneratedRegex(@"(mysql|mariadb|mongo|mosquitto_|sqlcmd).* -[pP] ?\S|-cli\b.* -a \S|\s(-u|--user)[ =]?[^\s:]+:\S")]
+    private static partial Regex ShortOption();
 
     /// <summary>The second form is that of Go's driver for MySQL.</summary>
     [GeneratedRegex(@"://[^\s/:@]*:[^\s/@]+@|:[^\s/:@]+@tcp\(")]

@@ -48,6 +48,10 @@ internal sealed class HiddenPasswords(ServiceScope service)
         Element[] labels = [.. service.Source.EntriesOf("labels"), .. service.Source.EntriesOf("annotations"), .. ofDeploy];
         Element[] dropped = [.. labels.Where(HasPassword)];
         foreach (Element label in dropped) service.Remarks.Warn(label, "is dropped, because all who may read pods would see its password");
+        foreach (Element label in labels.Except(dropped).Where(label => label.MayBeSecret).Take(1))
+        {
+            service.Remarks.Warn(label, "all who may read pods see the variables in labels. Keep passwords out of them");
+        }
         var kept = metadata.Annotations.Where(annotation => dropped.All(label => label.Key != annotation.Key));
         return metadata with { Annotations = StringMap.FromPairs(kept) };
     }
@@ -70,7 +74,7 @@ internal sealed class HiddenPasswords(ServiceScope service)
     private string[] HideWords(IReadOnlyList<string> words, string key)
     {
         // With an empty entrypoint, the command has taken its place.
-        bool hasPassword = _passwords.AreIn(service["entrypoint"]) || _passwords.AreIn(service["command"]);
+        bool hasPassword = _passwords.MayBeIn(service["entrypoint"]) || _passwords.MayBeIn(service["command"]);
         if (!hasPassword || words.Count == 0) return [.. words];
         string[] names = [.. words.Select((_, index) => $"HIVE_{key.ToUpperInvariant()}_{index}")];
         AddVariables(key, names.Zip(words.Select(Programs.Plain)).ToDictionary());
@@ -79,14 +83,14 @@ internal sealed class HiddenPasswords(ServiceScope service)
 
     private Probe? HideProbe(Probe? probe)
     {
-        if (probe?.Exec is not { } exec || !_passwords.AreIn(service["healthcheck"]!["test"])) return probe;
+        if (probe?.Exec is not { } exec || !_passwords.MayBeIn(service["healthcheck"]!["test"])) return probe;
         return probe with { Exec = AddSecretCommand(exec.Command.Select(Programs.Plain), "healthcheck") };
     }
 
     private Lifecycle? HideHooks(Lifecycle? hooks)
     {
         LifecycleHandler? Hide(LifecycleHandler? hook, string key) =>
-            hook?.Exec is { } exec && _passwords.AreIn(service[key]) ? hook with { Exec = AddSecretCommand(exec.Command, key) } : hook;
+            hook?.Exec is { } exec && _passwords.MayBeIn(service[key]) ? hook with { Exec = AddSecretCommand(exec.Command, key) } : hook;
 
         if (hooks is null) return null;
         return hooks with { PostStart = Hide(hooks.PostStart, "post_start"), PreStop = Hide(hooks.PreStop, "pre_stop") };
