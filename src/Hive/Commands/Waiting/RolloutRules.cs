@@ -160,5 +160,7 @@ internal sealed class RolloutRules(IReadOnlyList<HiveObject> objects, bool needs
     private int CountRunning(HiveObject owner) =>
         Owned<Pod>(owner).Count(pod => !HasEnded(pod) && (pod.Metadata.DeletionTimestamp is null || IsReady(pod)));
 
+    public static bool IsServing(Pod pod) => pod.Metadata.DeletionTimestamp is null && IsReady(pod);
+
     public static bool IsReady(Pod pod) => pod.Status.Conditions.Any(one => one is { Type: "Ready", Status: "True" });
 }

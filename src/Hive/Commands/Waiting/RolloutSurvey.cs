@@ -56,7 +56,7 @@ internal sealed class RolloutSurvey(CommandContext context, WaitGoal goal, Cance
         Service[] services = [.. objects.OfType<Service>()];
         IEnumerable<RolloutState> further = services.Where(LeadsToPods)
             .Select(one => new RolloutState(WaitTarget.Of(one), RolloutStage.Done, ""));
-        Pod[] serving = [.. objects.OfType<Pod>().Where(pod => pod.Metadata.DeletionTimestamp is null && RolloutRules.IsReady(pod))];
+        Pod[] serving = [.. objects.OfType<Pod>().Where(RolloutRules.IsServing)];
 
         var examined = new List<RolloutState>();
         foreach (RolloutState state in states.UnionBy(further, one => one.Target))

@@ -1,0 +1,29 @@
+using Hive.Commands.Waiting;
+using Xunit;
+
+namespace Hive.Tests.Composing;
+
+/// <summary>The pages that <c>--wait</c> asks a proxy for. The project has the services <c>app</c> and <c>php</c>.</summary>
+public sealed class ProxySettingsTests
+{
+    [Theory]
+    [InlineData("server { location / { proxy_pass http://app:3000; } }", "80 /")]
+    [InlineData("server { location / { proxy_pass http://other:3000; } }", "")]
+    [InlineData("server { # proxy_pass http://app;\n root /www; }", "")]
+    [InlineData("server\n{\n listen [::]:8080;\n location /api/\n {\n proxy_pass http://app;\n }\n}", "8080 /api/")]
+    [InlineData("server { server_name _ shop.test; location ~ \\.php$ { fastcgi_pass php:9000; } }", "80 http://shop.test/")]
+    [InlineData("server { listen 443 ssl; server_name *.shop.test; set $server \"app\"; }", "443 https://www.shop.test/")]
+    [InlineData("upstream pool { server app:1; }\nserver { location = /a { proxy_pass http://pool$request_uri; } }", "80 /a")]
+    [InlineData("upstream pool { server other:1; }\nserver { location / { proxy_pass http://pool; } }", "")]
+    [InlineData("shop.test, www.shop.test {\n reverse_proxy app:3000\n}", "443 https://shop.test/")]
+    [InlineData("{\n admin off\n}\n:8080 {\n handle /api/* {\n reverse_proxy app:3000 {\n header_up A {host}\n }\n }\n}", "8080 /api/")]
+    [InlineData("http://a.test {\n php_fastcgi php:9000\n}\nb.test {\n reverse_proxy other\n}", "80 http://a.test/")]
+    [InlineData("<VirtualHost *:81>\n ServerName a.test\n ProxyPass \"/x\" \"http://app/\"\n</VirtualHost>", "81 http://a.test/x")]
+    [InlineData("} } server { { { location", "")]
+    public void Only_pages_that_lead_to_the_project_are_found(string settings, string pages)
+    {
+        IEnumerable<ProxiedPage> found = new ProxySettings(new HashSet<string> { "app", "php" }).FindPages(settings);
+
+        Assert.Equal(pages, string.Join(", ", found.Select(page => $"{page.Port} {page}")));
+    }
+}
