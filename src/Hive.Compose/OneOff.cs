@@ -15,7 +15,7 @@ public sealed record OneOff(string Service, IReadOnlyList<string> Command, strin
 
     private static readonly string[] DroppedOfDeploy = ["mode", "replicas", "update_config", "endpoint_mode"];
     private static readonly string[] DroppedOptions =
-        ["host", "port", "path", "tls", "ingress_annotations", "keep_visitor_address"];
+        ["host", "port", "path", "tls", "ingress_annotations", "keep_visitor_address", "pod_addresses"];
 
     public bool TakesInput { get; init; }
 

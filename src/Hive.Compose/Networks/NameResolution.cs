@@ -3,6 +3,9 @@ namespace Hive.Compose;
 /// <summary>Translates the names by which a service is found, and how it finds others.</summary>
 internal static class NameResolution
 {
+    /// <summary>With more than one address, the service's own pods find each other by its name.</summary>
+    private const int AddressesOfGlobal = 2;
+
     public static void Translate(ServiceScope service, ServicePorts ports)
     {
         string[] aliases = [.. NamesOf(service)
@@ -39,7 +42,7 @@ internal static class NameResolution
     private static string[] AddLastingAddresses(ServiceScope service)
     {
         if (Workloads.IsJob(service) || service["network_mode"]?.Text is "host" or "none") return [];
-        int count = UsesLastingAddresses(service) ? Math.Max(1, service.Replicas) : 1;
+        int count = UsesLastingAddresses(service) ? CountAddresses(service) : 1;
         var spec = new ServiceSpec { Selector = service.Selector, Ports = [LastingAddress.Placeholder] };
         List<string> names = [];
         for (int number = 1; number <= count; number++)
@@ -59,8 +62,20 @@ internal static class NameResolution
         return shared.Length == 0 ? StringMap.Empty : StringMap.Of((SharedNetworks.Annotation, string.Join(',', shared)));
     }
 
+    /// <summary>Compose gives <c>dnsrr</c> no meaning, so a proxy in front of such a service works there too.</summary>
     private static bool UsesLastingAddresses(ServiceScope service) =>
-        service.Replicas <= LastingAddress.MostAddresses && !service.IsGlobal && service["deploy"]?["endpoint_mode"] is null;
+        !service.Option("pod_addresses").IsOn() && service["deploy"]?["endpoint_mode"]?.Text != "vip";
+
+    private static int CountAddresses(ServiceScope service)
+    {
+        int count = service.IsGlobal ? AddressesOfGlobal : Math.Clamp(service.Replicas, 1, LastingAddress.MostAddresses);
+        if (service.IsGlobal || service.Replicas > count)
+        {
+            service.Remarks.Warn(service.Source,
+                $"its pods share {count} lasting addresses. If a caller must find each pod, add x-hive: {{pod_addresses: true}}");
+        }
+        return count;
+    }
 
     /// <summary>As under Compose, the name leads to the pods themselves: to every port, and also while they are unhealthy.</summary>
     private static ServiceSpec SpecOf(ServiceScope service, ServicePorts ports)
@@ -70,6 +85,7 @@ internal static class NameResolution
         {
             return new() { Selector = service.Selector, ClusterIP = "None", PublishNotReadyAddresses = true };
         }
+        if (service.Option("pod_addresses").IsOn()) throw mode.Mistake("excludes pod_addresses. Remove one of them");
         if (!ports.All.Any()) throw mode.Mistake("a lasting address has only the ports of expose and ports. Name one");
         return new() { Selector = service.Selector, Ports = [.. ports.All.Select(port => port.ServedAt(port.Number))] };
     }

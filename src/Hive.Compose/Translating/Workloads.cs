@@ -19,6 +19,7 @@ internal static class Workloads
             return;
         }
         ChooseRestarts(service);
+        service.PodAnnotations = service.PodAnnotations.With(KeptFiles.Annotation, "true");
         var selector = new LabelSelector { MatchLabels = service.Selector };
         var later = new LaterRules(service);
         metadata = later.Apply(metadata);

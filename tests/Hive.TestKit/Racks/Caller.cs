@@ -29,11 +29,12 @@ public sealed class Caller : IDisposable
     }
 
     /// <returns>The body of a successful answer, or what went wrong.</returns>
-    public async Task<(bool Ok, string Text)> AskAsync(string url, string? post = null, HttpMethod? method = null)
+    public async Task<(bool Ok, string Text)> AskAsync(string url, string? post = null, HttpMethod? method = null, string? host = null)
     {
         try
         {
             using var request = new HttpRequestMessage(method ?? (post is null ? HttpMethod.Get : HttpMethod.Post), url);
+            request.Headers.Host = host;
             if (post is not null) request.Content = new StringContent(post, null, "application/json");
             using HttpResponseMessage answer = await _http.SendAsync(request);
             return (answer.IsSuccessStatusCode, (await answer.Content.ReadAsStringAsync()).Trim());

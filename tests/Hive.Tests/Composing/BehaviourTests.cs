@@ -11,8 +11,8 @@ public sealed class BehaviourTests
 {
     [Theory]
     [InlineData("container_name: My_Web", true, "web,my_web")]
-    [InlineData("scale: 17", true, null)]
-    [InlineData("deploy: {endpoint_mode: dnsrr}", true, null)]
+    [InlineData("deploy: {endpoint_mode: dnsrr}", true, "web")]
+    [InlineData("x-hive: {pod_addresses: true}", true, null)]
     [InlineData("network_mode: host", false, null)]
     [InlineData("x-hive: {job: true}", false, null)]
     public void Names_of_a_single_replica_have_a_lasting_address(string keys, bool hasAddress, string? ownNames)
@@ -33,6 +33,18 @@ public sealed class BehaviourTests
 
         Assert.Equal(["web-lasting-address", "web-lasting-address-2"], LastingAddress.Of(services.Single(one => one.Name == "web")));
         Assert.Equal(["a", "b"], addresses.SelectMany(address => LastingAddress.ShareOf(address, ["a", "b"])));
+    }
+
+    [Theory]
+    [InlineData("scale: 17", 16)]
+    [InlineData("deploy: {mode: global}", 2)]
+    public void More_pods_than_addresses_share_them(string keys, int count)
+    {
+        Service[] services = All<Service>(Web(keys));
+        int[] pods = [.. Enumerable.Range(0, 17)];
+
+        Assert.Equal(count, LastingAddress.Of(services.Single(one => one.Name == "web")).Length);
+        Assert.Equal(pods, services.Where(LastingAddress.HasAllPorts).SelectMany(one => LastingAddress.ShareOf(one, pods)).Order());
     }
 
     [Theory]

@@ -11,11 +11,11 @@ internal static class ComposeRemoval
     public static async Task<int> RunAsync(CommandContext context, ComposeInput input, bool removesOrphans, CancellationToken cancellation)
     {
         LiveProject live = await LiveProject.ReadAsync(context.Client, input, cancellation);
-        HiveObject[] shared = [.. live.OfActiveServices().Intersect(live.SharedAddresses())];
-        HiveObject[] doomed = [.. live.OfActiveServices().Except(shared), .. live.Orphans(removesOrphans)];
+        HiveObject[] doomed = [.. live.OfActiveServices(), .. live.Orphans(removesOrphans)];
+        Service[] unused = [.. live.AddressesWithoutCallers(doomed)];
         if (doomed.Length == 0) Console.WriteLine($"The project {input.Source.Name} has no services in the namespace {input.Namespace}.");
-        await DeleteAsync(context, doomed, cancellation);
-        if (shared.Length > 0) Console.WriteLine("The addresses on shared networks stay, because other projects may have them.");
+        await DeleteAsync(context, [.. doomed, .. unused], cancellation);
+        if (live.Addresses.Except(unused).Any()) Console.WriteLine("Some addresses stay, because other services may have them.");
 
         string[] claims = [.. live.Claims.Select(claim => claim.Name)];
         if (claims.Length == 0) return 0;

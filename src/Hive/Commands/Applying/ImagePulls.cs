@@ -23,7 +23,7 @@ internal sealed class ImagePulls(CommandContext context, ComposeInput input, Wai
 
     private string Pods => $"/api/v1/namespaces/{input.Namespace}/pods";
 
-    /// <summary>Notes the digests in the project's images. A failure leaves the tag, unless the user has asked for a pull.</summary>
+    /// <summary>Notes the digests in the project's images. A failure leaves the tag, unless it would keep an old version.</summary>
     /// <param name="mustPull">True for <c>--pull</c>.</param>
     public async Task RunAsync(IEnumerable<ServicePlan> services, LiveProject live, bool mustPull)
     {
@@ -40,7 +40,7 @@ internal sealed class ImagePulls(CommandContext context, ComposeInput input, Wai
 
             // With the plain tag, each node would run whichever version it has.
             if (digest is null && hadDigest) problem ??= "the node names no digest for it";
-            if (problem is not null && mustPull)
+            if (problem is not null && (mustPull || (alike.Key.IsRenewed && hadDigest)))
             {
                 throw new RefusalException($"{alike.Key.Image} cannot be pulled: {problem}. No service was changed");
             }

@@ -13,11 +13,10 @@ namespace Hive.Commands.Applying;
 /// </summary>
 internal sealed class InheritedAddresses(ProjectChange change)
 {
-    /// <summary>Lets each inherited address lead to its heir. Returns the other orphans.</summary>
-    public async Task<HiveObject[]> HandOverAsync(KubernetesClient client, CancellationToken cancellation)
+    /// <summary>Lets each inherited address lead to its heir.</summary>
+    public async Task HandOverAsync(KubernetesClient client, CancellationToken cancellation)
     {
-        List<HiveObject> left = [.. change.Orphans];
-        foreach (Service address in change.Orphans.OfType<Service>().Where(LastingAddress.HasAllPorts))
+        foreach (Service address in change.Live.Addresses)
         {
             if (FindHeir(address) is not { } heir) continue;
             JsonObject Labels() => new() { [ComposeNames.ServiceLabel] = heir.Name };
@@ -29,9 +28,7 @@ internal sealed class InheritedAddresses(ProjectChange change)
             ApiAnswer answer = await client.PatchAsync(ObjectReader.PathOf(address), patch, KubernetesClient.MergePatch, cancellation);
             RefusalException.Demand(answer);
             Console.WriteLine($"{ObjectReader.TitleOf(address)} now leads to {heir.Name}");
-            left.Remove(address);
         }
-        return [.. left];
     }
 
     private static IEnumerable<string> NamesOf(Service service) => DnsAliases.Of(service).Prepend(service.Name);
@@ -39,11 +36,15 @@ internal sealed class InheritedAddresses(ProjectChange change)
     /// <summary>Finds the wanted Service that has a name of the address's former service. Returns null if there is none.</summary>
     private Service? FindHeir(Service address)
     {
-        Service? former = change.Orphans.OfType<Service>().FirstOrDefault(one => one.Name == LiveProject.ServiceOf(address));
-        if (former is null) return null;
+        string name = LiveProject.ServiceOf(address)!;
+        Service? leaving = change.Orphans.OfType<Service>().FirstOrDefault(one => one.Name == name);
+        bool isGone = change.Live.OfService(name).All(change.Live.Addresses.Contains);
+        if (leaving is null && !isGone) return null;
+
+        string[] formerNames = leaving is null ? [name] : [.. NamesOf(leaving)];
         return change.Translation.Services
             .Select(service => service.Objects.Single(one => one.Kind == nameof(Service) && one.Name == ComposeNames.Of(service.Name)))
             .Select(manifest => VolumeObjects.Read<Service>(manifest.Document))
-            .FirstOrDefault(wanted => NamesOf(wanted).Intersect(NamesOf(former)).Any());
+            .FirstOrDefault(wanted => wanted.Name != name && NamesOf(wanted).Intersect(formerNames).Any());
     }
 }

@@ -122,9 +122,15 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
         return wanted.Length > 0 && lacksAddress ? [.. services.Where(one => wanted.Contains(one.Name)), names] : [];
     }
 
-    /// <summary>The lasting addresses that a caller in another project may have resolved.</summary>
-    public IEnumerable<HiveObject> SharedAddresses() =>
-        OfServices.OfType<Service>().Where(service => IsLastingAddress(service) && SharedNetworks.Of(service).Length > 0);
+    /// <summary>The lasting addresses, also of former services. A proxy may have one, and its service may return.</summary>
+    public IEnumerable<Service> Addresses => OfServices.OfType<Service>().Where(LastingAddress.HasAllPorts);
+
+    /// <summary>Returns the lasting addresses that no caller can have, once the given objects are gone.</summary>
+    public IEnumerable<Service> AddressesWithoutCallers(IEnumerable<HiveObject> leaving)
+    {
+        bool hasCallers = OfServices.Except(leaving).Any(one => ObjectReader.TemplateOf(one) is not null);
+        return hasCallers ? [] : Addresses.Where(address => SharedNetworks.Of(address).Length == 0);
+    }
 
     /// <summary>True unless a service is missing, or is a server that has ended.</summary>
     public bool IsUp(ServicePlan service) => OfService(service).Any(one => one switch
@@ -147,7 +153,7 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
     public IEnumerable<HiveObject> OfService(string name) => OfServices.Where(one => ServiceOf(one) == ComposeNames.Of(name));
 
     public IEnumerable<HiveObject> OfActiveServices() =>
-        OfServices.Where(one => input.Source.Services.Select(ComposeNames.Of).Contains(ServiceOf(one)));
+        OfServices.Except(Addresses).Where(one => input.Source.Services.Select(ComposeNames.Of).Contains(ServiceOf(one)));
 
     /// <summary>Returns the objects of services that the files no longer have, if they shall go. Otherwise it warns of them.</summary>
     public HiveObject[] Orphans(bool shallGo) => ChooseOrWarn([.. OfServices.Where(IsOrphan)], shallGo);
@@ -257,8 +263,8 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
 
     public static string? ServiceOf(HiveObject value) => value.Metadata.Labels.Get(ComposeNames.ServiceLabel);
 
-    private bool IsOrphan(HiveObject value) =>
-        !input.Source.Services.Concat(input.Source.InactiveServices).Select(ComposeNames.Of).Contains(ServiceOf(value));
+    private bool IsOrphan(HiveObject value) => !IsLastingAddress(value)
+        && !input.Source.Services.Concat(input.Source.InactiveServices).Select(ComposeNames.Of).Contains(ServiceOf(value));
 
     private bool IsOwn(HiveObject value) => value.Metadata.Labels.Get(ComposeNames.ProjectLabel) == input.Label;
 

@@ -34,8 +34,8 @@ internal sealed class ProjectWriter(CommandContext context, ManifestApplier appl
     private async Task<PassResult> WriteAsync(ProjectChange change)
     {
         if (!await TryWriteClaimsAsync(change)) return PassResult.Refused;
-        HiveObject[] orphans = await new InheritedAddresses(change).HandOverAsync(context.Client, cancellation);
-        await ComposeRemoval.DeleteAsync(context, orphans, cancellation);
+        await new InheritedAddresses(change).HandOverAsync(context.Client, cancellation);
+        await ComposeRemoval.DeleteAsync(context, change.Orphans, cancellation);
 
         // A service that starts early must not get the address of a pod that this apply replaces later.
         IReadOnlyList<ServicePlan> services = change.Translation.Services;

@@ -42,6 +42,8 @@ internal sealed class DockerHost(Machine machine, string compose, SiteProject pr
         await ReloadNginxAsync();
     }
 
+    public async Task KillAsync(string pattern) => (await machine.RunAsync($"pkill -KILL -f '{pattern}'")).Must();
+
     public async Task RebootAsync()
     {
         await machine.SufferAsync(Trouble.PowerOff, () => Task.CompletedTask);

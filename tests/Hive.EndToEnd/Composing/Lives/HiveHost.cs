@@ -6,7 +6,7 @@ using Hive.TestKit.Racks;
 
 namespace Hive.EndToEnd.Composing.Lives;
 
-/// <summary>The project on a cluster. Its owner restarts no service, and follows only the commands that Hive prints.</summary>
+/// <summary>The project on a cluster. Its owner restarts no service to mend it, and follows only the commands that Hive prints.</summary>
 internal sealed partial class HiveHost(Rack rack, SiteProject project, BedContext context) : IProjectHost
 {
     /// <summary>A machine that is off, so that the visitor calls another one.</summary>
@@ -20,14 +20,24 @@ internal sealed partial class HiveHost(Rack rack, SiteProject project, BedContex
 
     public async Task UpAsync(bool pulls)
     {
-        string apply = $"apply -f {project.Folder} --remove-orphans --wait --settle 2s --timeout 2m" + (pulls ? " --pull" : "");
-        ToolResult result = await TypeAsync(apply);
+        string flags = "--wait --settle 2s --timeout 2m" + (pulls ? " --pull" : "");
+        ToolResult result = await ApplyAsync(flags);
         if (result.ExitCode != 0 && MoveCommand().Match(result.Error) is { Success: true } move)
         {
             (await TypeAsync(move.Value)).Must();
-            result = await TypeAsync(apply);
+            result = await ApplyAsync(flags);
         }
         result.Must();
+    }
+
+    public Task<ToolResult> ApplyAsync(string flags) => TypeAsync($"apply -f {project.Folder} --remove-orphans {flags}".TrimEnd());
+
+    /// <summary>Makes nginx ask for the names of its backends again.</summary>
+    public async Task RestartProxyAsync() => (await TypeAsync($"restart --compose {project.Folder} web --wait --settle 0s")).Must();
+
+    public async Task KillAsync(string pattern)
+    {
+        foreach (Machine machine in rack.Machines) await machine.RunAsync($"pkill -KILL -f '{pattern}'");
     }
 
     public async Task StartProxyAsync() => (await TypeAsync($"apply -f {project.ProxyFolder} --wait --settle 2s --timeout 2m")).Must();

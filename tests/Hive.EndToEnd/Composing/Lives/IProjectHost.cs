@@ -21,6 +21,9 @@ internal interface IProjectHost
     /// <summary>Makes the backend end with an error.</summary>
     Task CrashAsync();
 
+    /// <summary>Kills the programs whose command lines match the pattern.</summary>
+    Task KillAsync(string pattern);
+
     /// <summary>Cuts the power of all machines, and switches them on again.</summary>
     Task RebootAsync();
 

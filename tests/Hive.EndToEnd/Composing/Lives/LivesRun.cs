@@ -123,6 +123,46 @@ internal sealed class LivesRun : TestBed
         _project.HasProxy = true;
     }
 
+    /// <summary>The proxies run on, with the address that they have. Docker's would have to be restarted, so it skips the absence.</summary>
+    public async Task RemoveAndAddAsync()
+    {
+        (await ApplyOnlyOnHiveAsync(project => project.NotesKeys = null, "")).Must();
+        await UpAsync(project => (project.NotesKeys, project.Note) = ("", project.Note + 1));
+    }
+
+    /// <summary>The proxies ask for the name while the service has the keys, and must then reach its next version.</summary>
+    public async Task ShipInModeAsync(string keys)
+    {
+        await UpAsync(project => project.NotesKeys = keys);
+        await _hive.RestartProxyAsync();
+        await UpAsync(project => project.Note++);
+        await UpAsync(project => project.NotesKeys = "");
+    }
+
+    /// <summary>Only a request for the named host shows that this version is broken.</summary>
+    public async Task ShipWrongPortAsync()
+    {
+        const string Answer = $"answers GET http://{SiteProject.NotesHost}/ with 502";
+        ToolResult apply = await ApplyOnlyOnHiveAsync(project => project.NotesPort++, "--wait --settle 2s --timeout 20s");
+        apply.MustFail(Answer);
+        if (_project.HasProxy) Assert.Matches($"the pod proxy/front-\\S+ {Answer}", apply.All);
+        await UpAsync(project => project.NotesPort--);
+    }
+
+    /// <summary>The files outside volumes must stay when a program fails and starts again.</summary>
+    public Task RestartInPlaceAsync() => OnEachHostAsync(async host =>
+    {
+        string wanted = await AskNotesAsync(host, SiteProject.WebPort, "starts") + "+";
+        await host.KillAsync($"^httpd .* {_project.NotesPort}$");
+        async Task<string?> CompareAsync()
+        {
+            string starts = await AskNotesAsync(host, SiteProject.WebPort, "starts");
+            return starts == wanted ? null : $"{host.Name} has the file \"{starts}\" after a restart, and not \"{wanted}\"";
+        }
+
+        await Wait.UntilAsync(CompareAsync, _context.Cancellation, Patience);
+    });
+
     /// <summary>Docker has no other machine, so only Hive is asked.</summary>
     public Task LoseBackendAsync() =>
         _hive.LoseBackendAsync(() => Wait.UntilAsync(() => FindProblemAsync(_hive, countsRuns: true), _context.Cancellation, Patience));
@@ -166,6 +206,20 @@ internal sealed class LivesRun : TestBed
 
     private static string StateUrl(IProjectHost host) => $"http://{host.Address}:{SiteProject.WebPort}/state";
 
+    /// <summary>The step <c>seed</c> is left out, so that it has run as often as under Docker.</summary>
+    private async Task<ToolResult> ApplyOnlyOnHiveAsync(Action<SiteProject> change, string flags)
+    {
+        bool hasSeed = _project.HasSeed;
+        _project.HasSeed = false;
+        change(_project);
+        _project.Save();
+        _project.HasSeed = hasSeed;
+        return await _hive.ApplyAsync(flags);
+    }
+
+    private async Task<string> AskNotesAsync(IProjectHost host, int port, string file) =>
+        (await Visitor.AskAsync($"http://{host.Address}:{port}/{file}", host: SiteProject.NotesHost)).Text;
+
     /// <summary>The site must serve after the upgrade, and after its next apply.</summary>
     private async Task UpgradeAsync()
     {
@@ -208,6 +262,11 @@ internal sealed class LivesRun : TestBed
         {
             (_, string text) = await Visitor.AskAsync($"http://{host.Address}:{place}");
             if (text != wanted) return $"{host.Name} serves \"{text}\" at {place}, and not \"{wanted}\"";
+        }
+        foreach (int port in _project.HasProxy ? [SiteProject.WebPort, SiteProject.ProxyPort] : (int[])[SiteProject.WebPort])
+        {
+            string note = await AskNotesAsync(host, port, "note");
+            if (note != $"{_project.Note}") return $"{host.Name} serves the note \"{note}\" at {port}, and not {_project.Note}";
         }
         return null;
     }

@@ -13,6 +13,8 @@ internal sealed class SiteProject(string folder, string registry)
     /// <summary>More than a Secret takes.</summary>
     private const int PhotoBytes = 200_000;
 
+    private const string NoAddition = "services: {}";
+
     private const string NginxSettings = """
         daemon off;
         user site;
@@ -29,6 +31,7 @@ internal sealed class SiteProject(string folder, string registry)
               fastcgi_pass backend;
             }
           }
+          server { server_name notes.test; location / { proxy_connect_timeout 3s; proxy_pass http://notes:7000; } }
         }
         """;
 
@@ -48,12 +51,19 @@ internal sealed class SiteProject(string folder, string registry)
 
     private const string SharedNetwork = "{services: {web: {networks: [default, edge]}}, networks: {edge: {external: true}}}";
 
+    /// <summary>Visitors reach the service <c>notes</c> only by this name, which is not the first one of either nginx.</summary>
+    public const string NotesHost = "notes.test";
+
     private const string ProxySettings = """
         daemon off;
         user site;
         pid /tmp/nginx.pid;
         events {}
-        http { server { location / { proxy_connect_timeout 3s; proxy_pass http://web; } } }
+        http {
+          proxy_connect_timeout 3s;
+          server { location / { proxy_pass http://web; } }
+          server { server_name notes.test; location / { proxy_pass http://notes:7000; } }
+        }
         """;
 
     public static string Sources { get; } = Path.Combine(Tool.Repository, "tests", "Hive.EndToEnd", "Composing", "Lives");
@@ -70,6 +80,14 @@ internal sealed class SiteProject(string folder, string registry)
 
     /// <summary>The number of the backend's replicas.</summary>
     public int Replicas { get; set; } = 1;
+
+    /// <summary>Further keys of the service <c>notes</c>. Null if the project lacks the service.</summary>
+    public string? NotesKeys { get; set; } = "";
+
+    /// <summary>The proxies expect 7000.</summary>
+    public int NotesPort { get; set; } = 7000;
+
+    public int Note { get; set; } = 1;
 
     public bool PullsAlways { get; set; }
 
@@ -120,7 +138,12 @@ internal sealed class SiteProject(string folder, string registry)
     public void Save()
     {
         Write("compose.yaml", File.ReadAllText(Path.Combine(Sources, "compose.yaml")));
-        string[] additions = [Writer is null ? "services: {}" : DescribeWriterAndReader(), IsShared ? SharedNetwork : "services: {}"];
+        string[] additions =
+        [
+            Writer is null ? NoAddition : DescribeWriterAndReader(),
+            IsShared ? SharedNetwork : NoAddition,
+            NotesKeys is null ? NoAddition : DescribeNotes(),
+        ];
         Write("compose.override.yaml", string.Join("\n---\n", additions));
         Write(".env", $"""
             COMPOSE_PROFILES={(HasSeed ? "seeded" : "")}
@@ -130,6 +153,7 @@ internal sealed class SiteProject(string folder, string registry)
             REPLICAS={Replicas}
             PULL_POLICY={(PullsAlways ? "always" : "missing")}
             CACHE_PASSWORD='{Password}'
+            CACHE_WORD='{Password}'
             """);
         Write("../proxy/compose.yaml", ProxyFile.Replace("REGISTRY", registry, StringComparison.Ordinal));
         Write("../proxy/settings/nginx.conf", ProxySettings);
@@ -138,6 +162,19 @@ internal sealed class SiteProject(string folder, string registry)
         if (HasPhoto) Write("site/photo", new string('x', PhotoBytes));
         if (Writer is not null) Write($"files-{Additions}/note", "copied");
     }
+
+    /// <summary>The service has no volume, no published port and no health check. It adds a sign to a file at each start.</summary>
+    private string DescribeNotes() => $$"""
+        services:
+          web: {depends_on: [notes]}
+          notes:
+            image: ${REGISTRY}/programs:1
+            command: [sh, -c, "echo {{Note}} >/tmp/note; echo -n + >>/tmp/starts; httpd -f -h /tmp -p {{NotesPort}}; exit 1"]
+            stop_signal: SIGKILL
+            restart: always
+            networks: [default{{(IsShared ? ", edge" : "")}}]
+            {{NotesKeys}}
+        """;
 
     /// <summary>The writer keeps the first name that it had, so a renamed one shows whether the volume has stayed.</summary>
     private string DescribeWriterAndReader()

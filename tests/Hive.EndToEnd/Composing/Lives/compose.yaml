@@ -57,7 +57,7 @@ services:
   cache:
     image: ${REGISTRY}/programs:1
     command: [redis-server, --requirepass, "${CACHE_PASSWORD}", --save, ""]
-    healthcheck: {test: [CMD, redis-cli, -e, -a, "${CACHE_PASSWORD}", ping], interval: 2s}
+    healthcheck: {test: [CMD, redis-cli, -e, -a, "${CACHE_WORD}", ping], interval: 2s}
     restart: always
   seed:
     image: ${REGISTRY}/programs:1
