@@ -194,6 +194,9 @@ public sealed class DroneNode
         foreach (DesiredPod pod in complete.Pods)
         {
             named.Add(pod.Uid);
+
+            // Queens that went back wait again for the end of a pod that this drone has reported.
+            if (pod.Pod.Metadata.DeletionGracePeriodSeconds > 0) _finished.Remove(pod.Uid);
             Accept(pod);
         }
         foreach (PodState state in _pods.Values)
@@ -423,7 +426,7 @@ public sealed class DroneNode
 
     private void TakeRenewed(DroneInput.Renewed renewed)
     {
-        // Queens that went back have this session again, although it had ended and its pods were replaced.
+        // Queens that were restored to an earlier state may renew a session that had ended, and whose pods were replaced.
         if (_clock.IsRenewed) DoubtUniquePodsAfterGap();
         _clock.Renewed(renewed.Sequence, renewed.TimeToLive);
         if (_renewAt is null || _renewal is not { } newest || newest.Sequence != renewed.Sequence) return;

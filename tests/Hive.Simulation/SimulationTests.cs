@@ -32,6 +32,10 @@ public sealed class PodSimulationTests
         Assert.Null(Run.Execute(new RunOptions(314738439) { Scenario = Scenario.Pods }).Broken);
 
     [Fact]
+    public void Deleted_pod_ends_again_for_queens_that_have_forgotten_its_end() =>
+        Assert.Null(Run.Execute(new RunOptions(431001150) { Scenario = Scenario.Pods }).Broken);
+
+    [Fact]
     public void No_seed_breaks_a_promise_about_pods()
     {
         for (ulong seed = 1; seed <= 10; seed++)
