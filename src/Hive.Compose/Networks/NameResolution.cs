@@ -3,7 +3,7 @@ namespace Hive.Compose;
 /// <summary>Translates the names by which a service is found, and how it finds others.</summary>
 internal static class NameResolution
 {
-    /// <summary>With more than one address, the service's own pods find each other by its name.</summary>
+    /// <summary>The DNS gives a service's own pods the addresses of all its pods only if it has several lasting addresses.</summary>
     private const int AddressesOfGlobal = 2;
 
     public static void Translate(ServiceScope service, ServicePorts ports)
@@ -62,7 +62,7 @@ internal static class NameResolution
         return shared.Length == 0 ? StringMap.Empty : StringMap.Of((SharedNetworks.Annotation, string.Join(',', shared)));
     }
 
-    /// <summary>Compose gives <c>dnsrr</c> no meaning, so a proxy in front of such a service works there too.</summary>
+    /// <summary>The mode <c>vip</c> has an address of its own. The mode <c>dnsrr</c> changes nothing, as under Compose.</summary>
     private static bool UsesLastingAddresses(ServiceScope service) =>
         !service.Option("pod_addresses").IsOn() && service["deploy"]?["endpoint_mode"]?.Text != "vip";
 

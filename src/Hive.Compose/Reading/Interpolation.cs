@@ -15,12 +15,13 @@ internal sealed class Interpolation(Func<string, string?> lookUp, Remarks remark
         if (element.Scalar is not { } text) return element;
         (int values, int ports, int passwords) = (_valuesUsed, _portsUsed, _passwordsNamed);
         string expanded = Expand(text, element.Place);
+        int otherValues = _valuesUsed - values - (_portsUsed - ports);
         return element with
         {
             Scalar = expanded,
             IsFromVariable = _valuesUsed > values,
             HasPassword = _passwordsNamed > passwords,
-            MayBeSecret = _valuesUsed - values > _portsUsed - ports,
+            MayBeSecret = otherValues > 0,
         };
     });
 

@@ -52,7 +52,7 @@ internal sealed partial class Passwords(Element service)
     private static partial Regex SecretSetting();
 
     /// <summary>The clients of the usual databases, and curl.</summary>
-    [GeneratedRegex(@"(mysql|mariadb|mongo|mosquitto_|sqlcmd).* -[pP] ?\S|-cli\b.* -a \S|\s(-u|--user)[ =]?[^\s:]+:\S")]
+    [GeneratedRegex(@"(mysql|mariadb|mongo|mosquitto_|sqlcmd).* -[pP] ?\S|-cli\b.* -a \S|\s(-[a-zA-Z]{0,8}u|--user)[ =]?[^\s:]+:\S")]
     private static partial Regex ShortOption();
 
     /// <summary>The second form is that of Go's driver for MySQL.</summary>

@@ -48,9 +48,9 @@ internal sealed class HiddenPasswords(ServiceScope service)
         Element[] labels = [.. service.Source.EntriesOf("labels"), .. service.Source.EntriesOf("annotations"), .. ofDeploy];
         Element[] dropped = [.. labels.Where(HasPassword)];
         foreach (Element label in dropped) service.Remarks.Warn(label, "is dropped, because all who may read pods would see its password");
-        foreach (Element label in labels.Except(dropped).Where(label => label.MayBeSecret).Take(1))
+        foreach (Element label in labels.Except(dropped).Where(label => label.MayBeSecret))
         {
-            service.Remarks.Warn(label, "all who may read pods see the variables in labels. Keep passwords out of them");
+            service.Remarks.Warn(label, "all who may read pods see its variable. Keep passwords out of labels");
         }
         var kept = metadata.Annotations.Where(annotation => dropped.All(label => label.Key != annotation.Key));
         return metadata with { Annotations = StringMap.FromPairs(kept) };

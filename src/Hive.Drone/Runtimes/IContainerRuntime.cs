@@ -265,6 +265,9 @@ public sealed record ContainerSpec
 
     /// <inheritdoc cref="Order.StartContainer.Predecessor"/>
     public string? Predecessor { get; init; }
+
+    /// <summary>The folders of memory volumes that a container with <see cref="KeepsFiles"/> finds empty at each start.</summary>
+    public ImmutableArray<string> Scratch { get; init; } = [];
     public bool Tty { get; init; }
     public bool Stdin { get; init; }
     public bool StdinOnce { get; init; }

@@ -31,6 +31,16 @@ internal static class LayerHandover
         }
     }
 
+    /// <summary>Call it only for an attempt that has never started, because a running program would lose its files.</summary>
+    public static void EmptyScratch(ContainerSpec spec)
+    {
+        foreach (string path in spec.Attempt > 0 ? spec.Scratch : [])
+        {
+            using DirectoryHandle folder = DirectoryHandle.Open(path);
+            folder.Empty();
+        }
+    }
+
     /// <summary>No overlay may be mounted on either folder.</summary>
     public static void Move(string former, string next)
     {

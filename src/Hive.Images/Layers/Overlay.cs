@@ -31,7 +31,7 @@ public static partial class Overlay
         string[] own = [Changes(folder), Path.Combine(folder, "work"), Merged(folder), Path.Combine(folder, "empty")];
         if (Directory.Exists(Merged(folder))) Mounts.Clear(Merged(folder));
         bool hasChanges = keepsChanges && Directory.Exists(Changes(folder));
-        foreach (string part in hasChanges ? own[1..] : own)
+        foreach (string part in own.Where(part => !hasChanges || part != Changes(folder)))
         {
             FileTree.Delete(part);
             Directory.CreateDirectory(part);

@@ -21,7 +21,7 @@ public sealed class PasswordTests
     [InlineData("healthcheck: {test: [CMD, /app, check, $WORD]}, pre_stop: [{command: 'logout ${WORD}'}]", "")]
     [InlineData("healthcheck: {test: [CMD, mysqladmin, ping, -psummer]}", "")]
     [InlineData("healthcheck: {test: redis-cli -a summer ping}", "")]
-    [InlineData("healthcheck: {test: 'curl -u ann:summer http://localhost/'}", "")]
+    [InlineData("healthcheck: {test: 'curl -fsu ann:summer http://localhost/'}", "")]
     [InlineData("healthcheck: {test: [CMD, /app, check, $DB_PASSWORD]}", "")]
     [InlineData("environment: {DSN: 'root:summer@tcp(db:3306)/app'}", "")]
     [InlineData("environment: {SETTINGS: '{\"password\": \"summer\"}'}", "")]

@@ -6,7 +6,25 @@ namespace Hive.Tests.Composing;
 /// <summary>The pages that <c>--wait</c> asks a proxy for. The project has the services <c>app</c> and <c>php</c>.</summary>
 public sealed class ProxySettingsTests
 {
+    private static readonly HashSet<string> Names = ["app", "php"];
+
     [Theory]
+    [InlineData("server { location ~ ^/(api|auth)/ { auth_basic a; proxy_pass http://app:3000; } }", "3000")]
+    [InlineData("proxy_pass\n  https://app/a:1;", "443")]
+    [InlineData("upstream pool { server php:9000; server other:1; }\nfastcgi_pass pool;", "9000")]
+    [InlineData("stream { server { listen 5432; proxy_pass app:5432; } }", "5432")]
+    [InlineData("<FilesMatch a>\n SetHandler \"proxy:fcgi://php:9000\"\n</FilesMatch>", "9000")]
+    [InlineData("proxy_pass http://app:$port; proxy_pass http://other:1;", "")]
+    public void Ports_of_a_backend_are_found_wherever_they_stand(string settings, string ports) =>
+        Assert.Equal(ports, string.Join(", ", new ProxySettings(settings).FindPorts(Names)));
+
+    [Fact]
+    public void Included_files_are_named_unless_a_shell_would_read_more_into_them() =>
+        Assert.Equal(["conf.d/*.inc"], new ProxySettings("location / { include conf.d/*.inc; include '$(id)'; }").Includes);
+
+    [Theory]
+    [InlineData("stream { server { listen 5432; proxy_pass app:5432; } }", "")]
+    [InlineData("<VirtualHost *:80>\n<Location /two/>\n ProxyPass http://app:3000/\n</Location>\n</VirtualHost>", "80 /two/")]
     [InlineData("server { location / { proxy_pass http://app:3000; } }", "80 /")]
     [InlineData("server { location / { proxy_pass http://other:3000; } }", "")]
     [InlineData("server { # proxy_pass http://app;\n root /www; }", "")]
@@ -22,7 +40,7 @@ public sealed class ProxySettingsTests
     [InlineData("} } server { { { location", "")]
     public void Only_pages_that_lead_to_the_project_are_found(string settings, string pages)
     {
-        IEnumerable<ProxiedPage> found = new ProxySettings(new HashSet<string> { "app", "php" }).FindPages(settings);
+        IEnumerable<ProxiedPage> found = new ProxySettings(settings).FindPages(Names);
 
         Assert.Equal(pages, string.Join(", ", found.Select(page => $"{page.Port} {page}")));
     }

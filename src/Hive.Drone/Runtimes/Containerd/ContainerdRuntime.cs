@@ -202,6 +202,7 @@ public sealed class ContainerdRuntime : IContainerRuntime
         string? unsynced = await _layers.SyncOnceAsync(spec.ImageId, cancellation);
         if (unsynced is not null) return OrderOutcome.Retry(ContainerFailed, unsynced);
         if (spec.StartBefore is { } end && HostClock.Now() >= end) return OrderOutcome.TooLate;
+        if (created.Ok) LayerHandover.EmptyScratch(spec);
         OrderWarning[] warnings = await LayerHandover.RunAsync(this, spec, id, cancellation);
         LimitProcesses(id, spec, isStarted: false);
         ContainerdAnswer<Cri.Empty> started = await StartAsync(id, spec.StartBefore, cancellation);

@@ -182,6 +182,7 @@ public sealed class ProcessRuntime : IContainerRuntime
     {
         var id = new ContainerId(spec.Pod.Uid, spec.Container, spec.Attempt);
         if (_containers.WasStarted(id)) return OrderOutcome.Done;
+        LayerHandover.EmptyScratch(spec);
         if (_plainImages.Find(spec.Image) is { } plain)
         {
             if (RefuseWithoutCommand(id, spec, plain) is { } refusal) return refusal;

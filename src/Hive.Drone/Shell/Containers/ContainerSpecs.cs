@@ -159,6 +159,7 @@ internal sealed class ContainerSpecs(IContainerRuntime runtime, ContainerMounts 
             ProcessesOf = order.ProcessesOf,
             KeepsFiles = KeptFiles.AreWanted(pod),
             Predecessor = order.Predecessor,
+            Scratch = [.. mounts.Where(mount => mount.IsDirectory && KeptFiles.IsScratch(pod, mount.Volume)).Select(mount => mount.Source)],
             Tty = container.Tty,
             Stdin = container.Stdin,
             StdinOnce = container.StdinOnce,

@@ -23,7 +23,10 @@ internal sealed class ImagePulls(CommandContext context, ComposeInput input, Wai
 
     private string Pods => $"/api/v1/namespaces/{input.Namespace}/pods";
 
-    /// <summary>Notes the digests in the project's images. A failure leaves the tag, unless it would keep an old version.</summary>
+    /// <summary>
+    /// Notes the digests in the project's images. A failed renewal stops the apply. After other failures,
+    /// the tag is used.
+    /// </summary>
     /// <param name="mustPull">True for <c>--pull</c>.</param>
     public async Task RunAsync(IEnumerable<ServicePlan> services, LiveProject live, bool mustPull)
     {

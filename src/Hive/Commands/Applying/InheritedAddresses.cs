@@ -38,8 +38,8 @@ internal sealed class InheritedAddresses(ProjectChange change)
     {
         string name = LiveProject.ServiceOf(address)!;
         Service? leaving = change.Orphans.OfType<Service>().FirstOrDefault(one => one.Name == name);
-        bool isGone = change.Live.OfService(name).All(change.Live.Addresses.Contains);
-        if (leaving is null && !isGone) return null;
+        bool hasOnlyAddresses = change.Live.OfService(name).All(change.Live.Addresses.Contains);
+        if (leaving is null && !hasOnlyAddresses) return null;
 
         string[] formerNames = leaving is null ? [name] : [.. NamesOf(leaving)];
         return change.Translation.Services

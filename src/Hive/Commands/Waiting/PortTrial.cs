@@ -37,7 +37,7 @@ internal sealed class PortTrial(KubernetesClient client, CancellationToken cance
         ? pod.Spec.Containers.SelectMany(container => container.Ports).Where(port => port.Name == target.Text).Select(port => port.Port)
         : [target.Int];
 
-    private async Task<bool> AcceptsAnyAsync(Pod pod, int[] ports)
+    public async Task<bool> AcceptsAnyAsync(Pod pod, int[] ports)
     {
         if (_isForbidden || ports.Any(port => _open.Contains((pod.Metadata.Uid, port)))) return true;
         foreach (int port in ports)

@@ -11,72 +11,108 @@ internal sealed record ProxiedPage(string Host, int Port, bool IsSecure, string 
     public override string ToString() => Host == ProxySettings.AnyHost ? Path : $"{(IsSecure ? "https" : "http")}://{Host}{Path}";
 }
 
-/// <summary>Finds the pages that lead to certain backends, in the settings of nginx, Caddy or Apache's httpd. Pure.</summary>
-/// <param name="backends">The names of those backends.</param>
-internal sealed partial class ProxySettings(IReadOnlySet<string> backends)
+/// <summary>Finds what leads to certain backends in the settings of nginx, Caddy or Apache's httpd. Pure.</summary>
+internal sealed partial class ProxySettings
 {
     public const string AnyHost = "localhost";
 
     private const int HttpPort = 80, HttpsPort = 443, MostDepth = 16;
 
-    public IEnumerable<ProxiedPage> FindPages(string text)
-    {
-        var top = new Directive([], ReadBlock(new Queue<string>(Tokens(text)), depth: 0));
-        Directive[] all = [.. top.Descendants()];
-        HashSet<string> names = [.. backends];
-        names.UnionWith(all.Where(one => one.Is("upstream") && Mentions(one, backends)).SelectMany(one => one.Values));
+    private readonly Directive _top;
+    private readonly Directive[] _all;
 
-        IEnumerable<ProxiedPage> ofNginx = all.Where(one => one.Is("server")).SelectMany(server => PagesOfNginx(server, names));
-        IEnumerable<ProxiedPage> ofHttpd = all.Where(one => one.Is("VirtualHost")).SelectMany(host => PagesOfHttpd(host, names));
-        IEnumerable<ProxiedPage> ofCaddy = top.Children.SelectMany(site => PagesOfCaddy(site, names));
+    /// <summary>The addresses of each upstream of nginx.</summary>
+    private readonly ILookup<string, string> _upstreams;
+
+    public ProxySettings(string text)
+    {
+        _top = new Directive([], ReadBlock(new Queue<string>(Tokens(text)), depth: 0));
+        _all = [.. _top.Descendants()];
+        var servers =
+            from upstream in _all
+            where upstream.Is("upstream") && upstream.Values.Length > 0
+            from server in upstream.All("server")
+            select (Upstream: upstream.Values[0].ToLowerInvariant(), Address: server.Values.FirstOrDefault(""));
+        _upstreams = servers.ToLookup(one => one.Upstream, one => one.Address);
+    }
+
+    /// <summary>The files and patterns that the settings include. Those with other characters are left out.</summary>
+    public IEnumerable<string> Includes => _all.Where(one => one.Is("include") || one.Is("IncludeOptional") || one.Is("import"))
+        .SelectMany(one => one.Values.Take(1))
+        .Where(path => PlainPath().IsMatch(path));
+
+    /// <summary>Returns the ports at which the proxy calls a backend, whichever requests it does that for.</summary>
+    /// <param name="names">The names of that backend.</param>
+    public IEnumerable<int> FindPorts(IReadOnlySet<string> names)
+    {
+        static int? UsualPortOf(string address) => address.Split("://") switch
+        {
+            [_, var rest] when rest.Split('/')[0].Contains(':', StringComparison.Ordinal) => null,
+            ["http", _] => HttpPort,
+            ["https", _] => HttpsPort,
+            _ => null,
+        };
+
+        IEnumerable<string> called = _all.Where(IsPass).SelectMany(AddressesOf).Where(address => names.Contains(HostIn(address)));
+        return called.Select(address => PortIn(address) ?? UsualPortOf(address)).OfType<int>().Distinct();
+    }
+
+    /// <summary>Returns the pages that a backend serves. For a pattern, that is the first page of its host.</summary>
+    /// <inheritdoc cref="FindPorts"/>
+    public IEnumerable<ProxiedPage> FindPages(IReadOnlySet<string> names)
+    {
+        bool Calls(Directive one) => (IsPass(one) || one.Is("set")) && AddressesOf(one).Select(HostIn).Any(names.Contains);
+
+        IEnumerable<ProxiedPage> ofNginx = _all.Where(one => one.Is("server")).SelectMany(server => PagesOfNginx(server, Calls));
+        IEnumerable<ProxiedPage> ofHttpd = _all.Where(one => one.Is("VirtualHost")).SelectMany(host => PagesOfHttpd(host, Calls));
+        IEnumerable<ProxiedPage> ofCaddy = _top.Children.SelectMany(site => PagesOfCaddy(site, Calls));
         return ofNginx.Concat(ofHttpd).Concat(ofCaddy).Distinct();
     }
 
-    private static IEnumerable<ProxiedPage> PagesOfNginx(Directive server, HashSet<string> names)
+    private static bool IsPassOfCaddy(Directive one) => one.Is("reverse_proxy") || one.Is("php_fastcgi");
+
+    private static bool IsPass(Directive one) =>
+        one.Name.EndsWith("_pass", StringComparison.Ordinal) || one.Is("ProxyPass") || one.Is("SetHandler") || IsPassOfCaddy(one);
+
+    private static IEnumerable<ProxiedPage> PagesOfNginx(Directive server, Func<Directive, bool> calls)
     {
-        bool IsPass(Directive one) => one.Name.EndsWith("_pass", StringComparison.Ordinal) || one.Is("set");
-        bool LeadsToBackend(Directive block) => block.Children.Any(one => IsPass(one) && Mentions(one, names));
-
-        // The first page of a site usually leads to its named locations and patterns.
-        string[] paths = [.. server.Descendants().Where(LeadsToBackend).Select(block => PathIn(block.Values))];
+        // A server that passes its connections itself is one of the module "stream", and does not speak HTTP.
+        if (server.Children.Any(IsPass)) return [];
+        string[] paths = [.. server.Descendants().Where(block => block.Children.Any(calls)).Select(block => PathIn(block.Values))];
         string host = HostAmong(server.All("server_name").SelectMany(one => one.Values));
-        Directive[] listeners = [.. server.All("listen").Where(one => !one.Values.Contains("quic"))];
-        bool IsSecure(Directive listener) => listener.Values.Contains("ssl");
+        string[][] listeners = [.. server.All("listen").Select(one => one.Values).Where(values => !values.Contains("quic"))];
+        ProxiedPage PageAt(string[] listener, string path) =>
+            new(host, PortIn(listener.FirstOrDefault("")) ?? HttpPort, IsSecure: listener.Contains("ssl"), path);
 
-        if (listeners.Length == 0) return paths.Select(path => new ProxiedPage(host, HttpPort, IsSecure: false, path));
-        return listeners.SelectMany(_ => paths, (one, path) => new ProxiedPage(host, PortIn(one.Values) ?? HttpPort, IsSecure(one), path));
+        return listeners.DefaultIfEmpty([]).SelectMany(_ => paths, PageAt);
     }
 
-    private static IEnumerable<ProxiedPage> PagesOfHttpd(Directive virtualHost, HashSet<string> names)
+    private static IEnumerable<ProxiedPage> PagesOfHttpd(Directive virtualHost, Func<Directive, bool> calls)
     {
         string host = HostAmong(virtualHost.All("ServerName").SelectMany(one => one.Values));
         bool isSecure = virtualHost.All("SSLEngine").Any(one => one.Values is ["on" or "On"]);
-        IEnumerable<Directive> passes = virtualHost.Descendants().Where(one => one.Is("ProxyPass") || one.Is("SetHandler"));
-        int port = PortIn(virtualHost.Values) ?? HttpPort;
-        return passes.Where(pass => Mentions(pass, names))
-            .Select(pass => new ProxiedPage(host, port, isSecure, PathIn(pass.Values)) { FailsWith503 = true });
+        int port = PortIn(virtualHost.Values.FirstOrDefault("")) ?? HttpPort;
+        return
+            from block in virtualHost.Descendants()
+            from pass in block.Children.Where(calls)
+            select new ProxiedPage(host, port, isSecure, PathIn([.. pass.Values, .. block.Values])) { FailsWith503 = true };
     }
 
-    private static IEnumerable<ProxiedPage> PagesOfCaddy(Directive site, HashSet<string> names)
+    private static IEnumerable<ProxiedPage> PagesOfCaddy(Directive site, Func<Directive, bool> calls)
     {
-        bool IsPass(Directive one) => (one.Is("reverse_proxy") || one.Is("php_fastcgi")) && Mentions(one, names);
-
         string address = site.Name.TrimEnd(',');
-        bool isPlain = address.StartsWith("http://", StringComparison.Ordinal) || address.StartsWith(':') || PortIn([address]) == HttpPort;
-        int port = PortIn([address]) ?? (isPlain ? HttpPort : HttpsPort);
-        foreach (Directive block in site.Descendants())
-        {
-            foreach (Directive pass in block.Children.Where(IsPass))
-            {
-                string path = PathIn([.. pass.Values, .. block.Values]);
-                yield return new ProxiedPage(HostAmong([address]), port, IsSecure: !isPlain, path);
-            }
-        }
+        bool isPlain = address.StartsWith("http://", StringComparison.Ordinal) || address.StartsWith(':') || PortIn(address) == HttpPort;
+        int port = PortIn(address) ?? (isPlain ? HttpPort : HttpsPort);
+        return
+            from block in site.Descendants()
+            from pass in block.Children.Where(one => IsPassOfCaddy(one) && calls(one))
+            select new ProxiedPage(HostAmong([address]), port, IsSecure: !isPlain, PathIn([.. pass.Values, .. block.Values]));
     }
 
-    /// <summary>True if the directive, or one in its block, has one of the names as the host of a value.</summary>
-    private static bool Mentions(Directive directive, IReadOnlySet<string> names) =>
-        directive.Descendants().Where(one => !one.Is("upstream")).SelectMany(one => one.Values).Select(HostIn).Any(names.Contains);
+    /// <summary>Returns the values of a directive and of its block. An upstream is replaced by its servers.</summary>
+    private IEnumerable<string> AddressesOf(Directive pass) => pass.Descendants()
+        .SelectMany(one => one.Values)
+        .SelectMany(value => _upstreams[HostIn(value)].DefaultIfEmpty(value));
 
     private static string HostIn(string address) => address.Split("://")[^1].Split(':', '/', '$')[0].ToLowerInvariant();
 
@@ -90,8 +126,8 @@ internal sealed partial class ProxySettings(IReadOnlySet<string> backends)
         return path is not null && Uri.IsWellFormedUriString(path, UriKind.Relative) ? path : "/";
     }
 
-    private static int? PortIn(string[] values) =>
-        values is [var address, ..] && ushort.TryParse(address.Split(':')[^1], out ushort port) ? port : null;
+    private static int? PortIn(string address) =>
+        ushort.TryParse(address.Split("://")[^1].Split('/', '$')[0].Split(':')[^1], out ushort port) ? port : null;
 
     /// <summary>Gives the sections of httpd the form of blocks.</summary>
     private static IEnumerable<string> Tokens(string text)
@@ -106,8 +142,10 @@ internal sealed partial class ProxySettings(IReadOnlySet<string> backends)
         List<string> words = [];
         while (tokens.TryDequeue(out string? token))
         {
-            bool isBraceNext = token == "\n" && tokens.TryPeek(out string? next) && next == "{";
-            if (isBraceNext) continue;
+            // A line ends a directive of Caddy and httpd. One of nginx may go on in the next line.
+            bool isBraceNext = tokens.TryPeek(out string? next) && next == "{";
+            bool lacksValue = words is [var name] && name.EndsWith("_pass", StringComparison.Ordinal);
+            if (token == "\n" && (isBraceNext || lacksValue)) continue;
             if (token is not (";" or "\n" or "{" or "}"))
             {
                 words.Add(token.Trim('"', '\''));
@@ -124,6 +162,9 @@ internal sealed partial class ProxySettings(IReadOnlySet<string> backends)
     /// <summary>A comment, a quoted text, a word that may have placeholders such as <c>${a}</c> or <c>{a}</c>, or a separator.</summary>
     [GeneratedRegex("""#[^\n]*|"[^"\n]*"|'[^'\n]*'|(?:\{[^\s;{}]+\}|[^\s;{}])+|[;{}\n]""")]
     private static partial Regex Token();
+
+    [GeneratedRegex(@"^[\w/*][\w./*-]*$")]
+    private static partial Regex PlainPath();
 
     [GeneratedRegex(@"^[ \t]*<(\w[^>\n]*)>", RegexOptions.Multiline)]
     private static partial Regex SectionStart();

@@ -12,8 +12,9 @@ internal enum WaitGoal { Started, Ready, Serving }
 internal sealed class RolloutSurvey(CommandContext context, WaitGoal goal, CancellationToken cancellation)
 {
     private readonly PortTrial _ports = new(context.Client, cancellation);
-    private readonly FrontTrial _fronts = new(context.Client, cancellation);
     private Client.Kubernetes.ResourceCatalog? _catalog;
+
+    private FrontTrial Fronts => field ??= new(context.Client, _ports, cancellation);
 
     public static bool CanJudge(WaitTarget target) => GatewayRollout.PluralOf(target) is not null || (target.ApiVersion, target.Kind)
         is ("apps/v1", "Deployment" or "StatefulSet" or "DaemonSet" or "ReplicaSet")
@@ -64,7 +65,7 @@ internal sealed class RolloutSurvey(CommandContext context, WaitGoal goal, Cance
             examined.Add(await ExamineAsync(state, services.FirstOrDefault(one => WaitTarget.Of(one) == state.Target), serving));
         }
         if (examined.Any(state => state.Stage != RolloutStage.Done)) return examined;
-        List<RolloutState> broken = await _fronts.FindBrokenAsync(pods, serving, services);
+        List<RolloutState> broken = await Fronts.FindBrokenAsync(pods, serving, services);
         return [.. broken.UnionBy(examined, state => state.Target)];
     }
 

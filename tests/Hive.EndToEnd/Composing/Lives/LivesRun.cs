@@ -139,12 +139,12 @@ internal sealed class LivesRun : TestBed
         await UpAsync(project => project.NotesKeys = "");
     }
 
-    /// <summary>Only a request for the named host shows that this version is broken.</summary>
+    /// <summary>The site's own nginx leads to this version only by a pattern, and the other one only by a named host.</summary>
     public async Task ShipWrongPortAsync()
     {
         const string Answer = $"answers GET http://{SiteProject.NotesHost}/ with 502";
         ToolResult apply = await ApplyOnlyOnHiveAsync(project => project.NotesPort++, "--wait --settle 2s --timeout 20s");
-        apply.MustFail(Answer);
+        apply.MustFail("calls notes at port 7000");
         if (_project.HasProxy) Assert.Matches($"the pod proxy/front-\\S+ {Answer}", apply.All);
         await UpAsync(project => project.NotesPort--);
     }

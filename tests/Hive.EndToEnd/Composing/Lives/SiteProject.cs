@@ -31,7 +31,7 @@ internal sealed class SiteProject(string folder, string registry)
               fastcgi_pass backend;
             }
           }
-          server { server_name notes.test; location / { proxy_connect_timeout 3s; proxy_pass http://notes:7000; } }
+          server { server_name notes.test; location ~ ^/(note|starts)$ { proxy_connect_timeout 3s; proxy_pass http://notes:7000; } }
         }
         """;
 
@@ -163,13 +163,20 @@ internal sealed class SiteProject(string folder, string registry)
         if (Writer is not null) Write($"files-{Additions}/note", "copied");
     }
 
-    /// <summary>The service has no volume, no published port and no health check. It adds a sign to a file at each start.</summary>
+    /// <summary>
+    /// The service has no published port and no health check. Each start adds a sign to a file, and needs
+    /// an empty tmpfs.
+    /// </summary>
     private string DescribeNotes() => $$"""
         services:
           web: {depends_on: [notes]}
           notes:
             image: ${REGISTRY}/programs:1
-            command: [sh, -c, "echo {{Note}} >/tmp/note; echo -n + >>/tmp/starts; httpd -f -h /tmp -p {{NotesPort}}; exit 1"]
+            command:
+              - sh
+              - -ec
+              - mkdir /run/lock; echo {{Note}} >/tmp/note; echo -n + >>/tmp/starts; httpd -f -h /tmp -p {{NotesPort}}; exit 1
+            tmpfs: [/run]
             stop_signal: SIGKILL
             restart: always
             networks: [default{{(IsShared ? ", edge" : "")}}]
