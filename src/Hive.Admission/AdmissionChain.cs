@@ -51,6 +51,7 @@ public sealed class AdmissionChain(
         new RolloutOverlapWarning(),
         new RestartPolicyWarning(),
         new MemberPortWarning(),
+        new GatewayWarnings(),
         new SubresourceWarnings(),
     ],
     [

@@ -9,7 +9,7 @@ public static class RuleNames
         "backup-overdue", "backup-suspect", "busy-writer", "cannot-restart", "cannot-start", "certificate-limit",
         "certificate-order", "certificate-waits", "claim-in-use", "claim-lost", "claim-outgrown", "claim-pending",
         "clone-changed", "cluster-certificate", "cluster-went-back", "condition", "crash", "disk-full", "disruption-budget", "evicted",
-        "fenced", "finalizer", "gateway-parent", "gateway-refused", "image", "ingress-address", "ingress-backend",
+        "fenced", "finalizer", "gateway-exposed", "gateway-parent", "gateway-refused", "image", "ingress-address", "ingress-backend",
         "ingress-certificate", "ingress-class", "ingress-conflict", "ingress-expiry", "ingress-listener",
         "ingress-passwords", "ingress-policy", "ingress-port", "ingress-refused", "init-crash", "init-waits",
         "job-failed", "limit-range", "liveness-probe", "load-balancer", "loop-fails", "manifest-ignored",

@@ -134,6 +134,7 @@ internal sealed class DroneHost : IAsyncDisposable
     /// <summary>Stops the network last, because pods may need it while they stop.</summary>
     public async ValueTask DisposeAsync()
     {
+        await _network.HandOverAsync();
         await _loops.DisposeAsync();
         await _drone.DisposeAsync();
         if (_removeAtExit) await _network.RemoveAsync();

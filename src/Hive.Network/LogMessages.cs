@@ -106,8 +106,8 @@ internal static partial class LogMessages
     [LoggerMessage(Level = LogLevel.Warning, Message = "Network: {Problem}")]
     public static partial void FlowTableCrowded(this ILogger log, string problem);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Ingress: this node {State} answers for ingressAddress")]
-    public static partial void IngressAddressMoved(this ILogger log, string state);
+    [LoggerMessage(Level = LogLevel.Information, Message = "Ingress: this node {State} answers for {Address}")]
+    public static partial void IngressAddressMoved(this ILogger log, string state, System.Net.IPAddress address);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Ingress: the connections of the address's former holder are reset: {Problem}")]
     public static partial void ConnectionsNotHandedOver(this ILogger log, string problem);

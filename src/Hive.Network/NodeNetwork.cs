@@ -13,6 +13,7 @@ using Hive.Network.Pods;
 using Hive.Network.Policies;
 using Hive.Network.Ports;
 using Hive.Network.Routes;
+using Hive.Network.Segment;
 using Hive.Network.Services;
 using Hive.Objects;
 using Hive.Objects.Contracts;
@@ -52,6 +53,7 @@ public sealed class NodeNetwork : IAsyncDisposable
     private readonly BalancerKeeper _balancers;
     private readonly IngressNode _ingress;
     private readonly AddressKeeper? _address;
+    private readonly AddressObserver _observer;
     private readonly LoopGroup _loops;
     private IPAddress? _lastGateway;
     private bool _isRemoved;
@@ -80,9 +82,15 @@ public sealed class NodeNetwork : IAsyncDisposable
         _members = new NetworkMembers(client, _view, options);
         _dns = new DnsKeeper(_view, _members, pods, options);
         _services = new ServiceKeeper(_view, proxies, pods, options);
-        _balancers = new BalancerKeeper(_view, pods is null ? null : new(names, options.Address, options.Repairs), options);
-        _address = pods is null ? null : new AddressKeeper(_view, names, options);
-        _ingress = new IngressNode(client, options, _events) { FindHoldable = () => _address?.FindHoldable() ?? "" };
+        var probe = new SegmentProbe(options.Address, _view.Nodes.All, options.Clock, _view.NoteChange);
+        _balancers = new BalancerKeeper(_view, pods is null ? null : new(names, options.Address, options.Repairs), probe, options);
+        _address = pods is null ? null : new AddressKeeper(_view, probe, names, options);
+        _observer = new AddressObserver(_view, probe, () => _balancers.Held.Concat(_address?.Held ?? []), options.Node);
+        _ingress = new IngressNode(client, options, _events)
+        {
+            AddAddresses = proxy => _address?.Describe(proxy) ?? proxy,
+            Hardware = () => probe.Hardware,
+        };
         _loops = options.Loops.Start([.. Loops(client)]);
     }
 
@@ -132,6 +140,9 @@ public sealed class NodeNetwork : IAsyncDisposable
 
     /// <summary>The address of this node as last heard. Null if none was heard.</summary>
     public string? KnownAddress() => _view.OwnNode is { } own ? NodeDispute.HolderOf(own) : null;
+
+    /// <inheritdoc cref="AddressKeeper.HandOverAsync"/>
+    public Task HandOverAsync() => _address?.HandOverAsync() ?? Task.CompletedTask;
 
     /// <summary>Checks what this machine supports, and starts.</summary>
     public static async Task<NodeNetwork> StartAsync(KubernetesClient client, NodeNetworkOptions options, CancellationToken cancellation)
@@ -215,6 +226,7 @@ public sealed class NodeNetwork : IAsyncDisposable
         yield return new("network-policies", _policies!.RunAsync);
         yield return Urgent("ingress-address", run => _address!.RunAsync(_ingress, () => _session, run));
         yield return Repeat("path-probes", PathWatch.RoundEvery, run => _balancers.ProbeAsync(paths, run.Cancellation));
+        yield return Repeat("address-watch", AddressObserver.RoundEvery, run => WatchAddressesAsync(run.Cancellation));
         yield return Repeat("flow-guard", FlowGuard.RoundEvery, run => flows.LookAsync(run.Cancellation));
     }
 
@@ -254,7 +266,7 @@ public sealed class NodeNetwork : IAsyncDisposable
         if (!_view.IsComplete || _dns.IsStarting) return true;
         if (!await _routes.TryGuardAsync(run.Cancellation)) return false;
         bool hasRules = await _services.ApplyAsync(_dns.Own, run);
-        bool hasAddresses = await _balancers.ApplyAsync(_session.Standing);
+        bool hasAddresses = await _balancers.ApplyAsync(_session.Standing, run.Cancellation);
         return hasRules && hasAddresses && !_options.Encryption.IsUnguarded;
     }
 
@@ -282,11 +294,18 @@ public sealed class NodeNetwork : IAsyncDisposable
         Sight = _ingress.Look() with
         {
             Pods = pods,
+            Addresses = _observer.Faults,
             Denied = _dns.Denied?.Close() ?? [],
             TakenPorts = _services.TakenPorts,
             Refused = _refusals.Report([.. _services.Refused, .. _policies?.Refused ?? [], .. _pods?.HostPorts.Losers ?? []]),
             Tunnels = [.. tunnelled.Select(path => path.To.Node)],
         };
+    }
+
+    private async Task WatchAddressesAsync(CancellationToken cancellation)
+    {
+        await _balancers.AskAgainAsync(cancellation);
+        await _observer.LookAsync(cancellation);
     }
 
     private Task PublishAsync(KeyPublisher keys, CancellationToken cancellation) =>

@@ -86,6 +86,41 @@ public sealed class GatewayStatusTests
     }
 
     [Fact]
+    public void Route_that_the_last_release_served_without_its_protection_stays_open_until_it_asks_for_another()
+    {
+        const string Plugin = "konghq.com/plugins: key-auth";
+        string ReasonsOf(string name) => Reasons(StatusOf("HTTPRoute", name).Items("parents").Single());
+
+        _cluster.Settle();
+        Put("HTTPRoute", Parent, annotations: Plugin);
+        _cluster.Change<Service>(IngressState.Namespace, IngressState.ServiceName, service =>
+        {
+            IngressState ofLastRelease = IngressState.Of(service) with { Tolerated = null };
+            return service with { Metadata = service.Metadata with { Annotations = ofLastRelease.WriteTo(service.Metadata.Annotations) } };
+        });
+        Assert.Equal("Accepted ResolvedRefs UnsupportedValue", ReasonsOf("a"));
+
+        Put("HTTPRoute", Parent, name: "new", annotations: Plugin);
+        Assert.Equal("!UnsupportedValue ResolvedRefs", ReasonsOf("new"));
+        Assert.Equal("Accepted ResolvedRefs UnsupportedValue", ReasonsOf("a"));
+
+        Put("HTTPRoute", Parent, annotations: $"{Plugin}, nginx.ingress.kubernetes.io/auth-url: 'http://login'");
+        Assert.Equal("!UnsupportedValue ResolvedRefs", ReasonsOf("a"));
+    }
+
+    [Theory]
+    [InlineData("addresses: [{value: 192.168.1.1}]", "Accepted !AddressNotUsable")]
+    [InlineData("addresses: [{value: 192.168.1.201}]", "Accepted !Pending")]
+    [InlineData("addresses: [{value: 192.168.1.201}, {value: 192.168.1.202}]", "!UnsupportedAddress !Invalid")]
+    [InlineData("infrastructure: {labels: {pool: private}}", "!Invalid !Invalid")]
+    public void Private_Gateway_without_a_usable_address_gets_none_of_the_shared_ones(string spec, string reasons)
+    {
+        Put("Gateway", $"gatewayClassName: a, listeners: [{{name: a, {Http}}}], {spec}");
+        Assert.Equal(reasons, Reasons(StatusOf("Gateway")));
+        Assert.Empty(StatusOf("Gateway").Items("addresses"));
+    }
+
+    [Fact]
     public void Each_of_a_thousand_routes_gets_its_status()
     {
         for (int i = 0; i < 1000; i++) Put("HTTPRoute", Parent, name: $"r{i}");
@@ -106,11 +141,12 @@ public sealed class GatewayStatusTests
 
     private void Gateway(string listener) => Put("Gateway", $"gatewayClassName: a, listeners: [{{name: a, {listener}}}]");
 
-    private void Put(string kind, string spec, string status = "", string name = "a")
+    private void Put(string kind, string spec, string status = "", string name = "a", string annotations = "")
     {
         ObjectKey key = KeyOf(kind, name);
         string yaml = $"{{apiVersion: {GatewayApi.Group}/v1, kind: {kind}, spec: {{{spec}}}, status: {{{status}}}, "
-            + $"metadata: {{name: {name}, namespace: '{key.Namespace}', uid: {kind}-{name}, generation: 7}}}}";
+            + $"metadata: {{name: {name}, namespace: '{key.Namespace}', uid: {kind}-{name}, generation: 7, "
+            + $"annotations: {{{annotations}}}}}}}";
         JsonNode json = YamlReader.Read(yaml, new YamlBounds(1000, 100, 1 << 20)).Documents.Single()!;
         _cluster.PutRaw(RegistryKeys.Of(key.Resource, key.Namespace, name), json.ToJsonString());
     }

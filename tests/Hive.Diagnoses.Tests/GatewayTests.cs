@@ -79,6 +79,31 @@ public sealed class GatewayTests
         Expect("ingress-address", "service/hive-ingress");
     }
 
+    [Theory]
+    [InlineData(AddressFault.NoHolder, "", "no node answers for 192.0.2.1")]
+    [InlineData(AddressFault.SeveralHolders, "n1, n2", "several nodes answer for 192.0.2.1: n1, n2")]
+    [InlineData(AddressFault.Stranger, "02:00:00:00:00:09", "Its hardware address is 02:00:00:00:00:09")]
+    public void Observed_fault_is_a_trouble_of_the_one_address_and_of_a_load_balancer(AddressFault fault, string text, string cause)
+    {
+        State(", hive.io/address: 192.0.2.1, hive.io/address-holders: n1");
+        _world.Put("{kind: Service, metadata: {name: lb}, spec: {type: LoadBalancer}, "
+            + "status: {loadBalancer: {ingress: [{ip: 192.0.2.2}]}}}");
+        var seen = NodeSight.Empty with { Addresses = [new("192.0.2.1", fault, text), new("192.0.2.2", fault, text)] };
+
+        Report report = Diagnoser.Examine(_world.View(new ReceivedSight("n1", _world.Now, seen)), _world);
+
+        Assert.Contains(cause, report.Diagnoses.Single(one => one.Rule == "ingress-address").Cause, StringComparison.Ordinal);
+        Assert.Equal("service/lb", SubjectOf(report.Diagnoses.Single(one => one.Rule == "load-balancer")));
+    }
+
+    [Fact]
+    public void Gateway_that_names_an_address_and_is_still_served_on_all_is_a_trouble()
+    {
+        _world.Put("{kind: Gateway, metadata: {name: main, annotations: {metallb.io/loadBalancerIPs: 192.0.2.9}}, "
+            + "spec: {gatewayClassName: hive, listeners: [{name: a, protocol: HTTP, port: 80}]}}");
+        Expect("gateway-exposed", "gateway/main");
+    }
+
     private static string SubjectOf(Diagnosis found) => $"{found.Subject}".Replace($".{GatewayApi.Group}", "", StringComparison.Ordinal);
 
     private static CustomKind KindOf(string kind, string plural)

@@ -98,6 +98,8 @@ public sealed class ProxyTests : IAsyncLifetime
                    where peers == traefik.GetValueOrDefault(fact, "-") && peers != own
                    select $"{exchange.Name}: {fact} is \"{own}\", and both peers have \"{peers}\"",
             ];
+            bool arrivesAsAtOnePeer = hive["arrivals"] == nginx["arrivals"] || hive["arrivals"] == traefik["arrivals"];
+            if (exchange.Failures.Length > 0 && !arrivesAsAtOnePeer) wrong.Add($"{exchange.Name}: it arrives {hive["arrivals"]} times");
             if (exchange.Reason is null) wrong.AddRange(differences);
             else if (differences.Length == 0) wrong.Add($"{exchange.Name}: it needs no reason");
         }
@@ -111,10 +113,12 @@ public sealed class ProxyTests : IAsyncLifetime
         http {
           access_log off;
           map $http_upgrade $connection_upgrade { default upgrade; '' ''; }
+          upstream pods { server {{_player.Pods[0]}} max_fails=0; server {{_player.Pods[1]}} max_fails=0; }
+          proxy_next_upstream error timeout; proxy_next_upstream_tries 3;
           server {
             listen 127.0.0.1:{{port}};
             location / {
-              proxy_pass http://{{_player.Pod}}; proxy_http_version 1.1; proxy_buffering off; proxy_redirect off;
+              proxy_pass http://pods; proxy_http_version 1.1; proxy_buffering off; proxy_redirect off;
               proxy_set_header Upgrade $http_upgrade; proxy_set_header Connection $connection_upgrade; proxy_set_header Host $http_host;
               proxy_set_header X-Forwarded-For $remote_addr; proxy_set_header X-Real-IP $remote_addr;
               proxy_set_header X-Forwarded-Host $http_host; proxy_set_header X-Forwarded-Port $server_port;
@@ -129,7 +133,7 @@ public sealed class ProxyTests : IAsyncLifetime
         string routes = Write("routes.yaml", $$"""
             http:
               routers: {all: {rule: 'PathPrefix(`/`)', service: pod} }
-              services: {pod: {loadBalancer: {servers: [{url: 'http://{{_player.Pod}}'}]} } }
+              services: {pod: {loadBalancer: {servers: [{url: 'http://{{_player.Pods[0]}}'}, {url: 'http://{{_player.Pods[1]}}'}]} } }
             """);
         Start("traefik", "--global.checkNewVersion=false", "--global.sendAnonymousUsage=false", "--log.level=FATAL",
             $"--entryPoints.web.address=127.0.0.1:{port}", $"--providers.file.filename={routes}");

@@ -179,6 +179,21 @@ internal enum Mutant
     PrimaryIsNotCompared,
     OldCopyGetsNewStamp,
     PromotedSnapshotIsNotCompared,
+
+    // The scenario "addresses".
+    HolderNeverYields,
+    StandbyNeverStepsIn,
+    ChosenHolderDoesNotAsk,
+    OneLostAnswerFreesAddress,
+    FormerHolderLetsGoAtOnce,
+    RivalsYieldTogether,
+
+    // The scenario "encryption".
+    RoutesEndWithTheDevice,
+    FlushedRulesAreNotNoticed,
+    OnlyKnownNodesAreGuarded,
+    LostSettingsEndEncryption,
+    UnguardedNodeConnectsPods,
 }
 
 /// <summary>Implements the mutants of the shell.</summary>
@@ -192,6 +207,8 @@ internal static class Mutations
         Mutant.RollbackGoesUnnoticed => Scenario.Machines,
         Mutant.StallGoesUnnoticed => Scenario.Stalls,
         >= Mutant.SessionsExpireByLogTime and <= Mutant.NewLeaderShortensSessions => Scenario.Sessions,
+        >= Mutant.RoutesEndWithTheDevice => Scenario.Encryption,
+        >= Mutant.HolderNeverYields => Scenario.Addresses,
         >= Mutant.FencedWriterSurvives => Scenario.Standby,
         >= Mutant.ScopeOpensBeforeOwnTerm => Scenario.Pods,
         _ => Scenario.Queens,
@@ -237,6 +254,6 @@ internal static class Mutations
         return new StoreSnapshot(roots, state.Bytes);
     }
 
-    private static TMutant Of<TMutant>(Mutant mutant)
+    public static TMutant Of<TMutant>(Mutant mutant)
         where TMutant : struct, Enum => Enum.TryParse(mutant.ToString(), out TMutant inside) ? inside : default;
 }

@@ -34,6 +34,12 @@ internal enum Scenario
 
     /// <summary>Each machine has a queen of <see cref="Returns"/> and a drone of <see cref="Standby"/>, and goes back as a whole.</summary>
     Machines,
+
+    /// <summary>The nodes that may hold one address, on one segment.</summary>
+    Addresses,
+
+    /// <summary>The guards of one node's encrypted network, on a twin of its kernel.</summary>
+    Encryption,
 }
 
 /// <summary>The options of a run.</summary>
@@ -94,6 +100,8 @@ internal static class Run
             Scenario.Standby or Scenario.Machines => new Failovers.StandbyRun(options),
             Scenario.Returns => new Returns.ReturnsRun(options),
             Scenario.Stalls => new StallsRun(options),
+            Scenario.Addresses => new Addresses.AddressesRun(options),
+            Scenario.Encryption => new Encryption.EncryptionRun(options),
             _ => new QueensRun(options),
         };
         try

@@ -84,29 +84,11 @@ public sealed class ConfinementRule : IAdmissionRule
     private static string? FindForeignHost(AdmissionCall call)
     {
         if (!RouteHosts.Of(call.New).Any() || call.Old?.Metadata.DeletionTimestamp is not null) return null;
-        IEnumerable<HiveObject> ofGateways = call.New is CustomObject ? call.Cluster.All(call.Kind, "") : GatewaysOf(call.Cluster);
-        IEnumerable<HiveObject> routes = ofGateways.Concat(call.Cluster.All<Ingress>());
-        return ForeignHostsOf(call.New, routes, call.Cluster).FirstOrDefault();
-    }
-
-    private static IEnumerable<string> ForeignHostsOf(HiveObject route, IEnumerable<HiveObject> routes, IClusterReader cluster)
-    {
-        // The namespaces of a route's Gateways hold its hosts only for their certificates.
-        HashSet<string> gateways = [.. RouteHosts.ParentsOf(route)];
-        Secret? secret = cluster.Find<Secret>(AcmeSecrets.Namespace, AcmeSecrets.Hosts);
-        IEnumerable<HostHold> stored = secret is null ? [] : HostHolds.Read(secret).All.Where(hold => !gateways.Contains(hold.Namespace));
-        HostUse[] uses = [.. routes.SelectMany(RouteHosts.Of, (one, host) => new HostUse(host, one.Metadata))];
-        var owners = new HostOwners(cluster.Settings.Get(AcmeSettings.Hosts), stored, uses);
-        return RouteHosts.Of(route).Where(host => host != RouteHosts.All && owners.IsForeign(host, route.Metadata.Namespace));
-    }
-
-    /// <summary>Hive's Gateways as Ingresses, with the hosts of their listeners and routes. Their holds are stored only later.</summary>
-    private static IEnumerable<Ingress> GatewaysOf(IClusterReader cluster)
-    {
-        var state = IngressState.Of(cluster.Find<Service>(IngressState.Namespace, IngressState.ServiceName));
-        if (state.GatewayClasses.Count == 0) return [];
-        var source = GatewaySource.Of(state, RequestMatching.Kinds(cluster), cluster.All, name => cluster.Find<Namespace>("", name));
-        return DerivedIngress.ForCertificates(source);
+        var check = new HostCheck(call.Cluster);
+        IEnumerable<string> foreign = call.New is CustomObject route
+            ? check.FindForeign(route, call.Cluster.All(call.Kind, ""))
+            : check.FindForeign((Ingress)call.New);
+        return foreign.FirstOrDefault();
     }
 
     /// <summary>
@@ -146,7 +128,7 @@ public sealed class ConfinementRule : IAdmissionRule
     {
         bool IsInvited(Ingress other) => Confinement.SharesHostsWith(own.Metadata, other.Namespace) && !IsOlder(other, own);
         IEnumerable<Ingress> rivals = cluster.All<Ingress>().Where(other => other.Namespace != own.Namespace && !IsInvited(other));
-        return ForeignHostsOf(own, rivals, cluster);
+        return new HostCheck(cluster).FindForeign(own, rivals);
     }
 
     private static bool IsOlder(Ingress one, Ingress other) => one.Metadata.CreationTimestamp < other.Metadata.CreationTimestamp;

@@ -14,10 +14,6 @@ internal static class RouteHosts
 
     public static IEnumerable<string> Of(HiveObject? item) => Named(item).Select(host => host.TrimEnd('.').ToLowerInvariant()).Distinct();
 
-    /// <summary>The namespaces of the Gateways that an HTTPRoute names.</summary>
-    public static IEnumerable<string> ParentsOf(HiveObject item) =>
-        ListOf(item, "parentRefs").Select(parent => $"{(parent as JsonObject)?["namespace"]}");
-
     private static IEnumerable<string> Named(HiveObject? item) => item switch
     {
         Ingress { Spec: var spec } => spec.Rules.Select(rule => rule.Host)

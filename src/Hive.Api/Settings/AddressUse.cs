@@ -7,7 +7,7 @@ namespace Hive.Api.Settings;
 /// <summary>Keeps the setting ingressAddress off the addresses that the cluster uses.</summary>
 internal static class AddressUse
 {
-    /// <summary>Returns null if no node and no Service has the address.</summary>
+    /// <summary>Returns null if no node, Service or private Gateway has the address.</summary>
     public static string? FindConflict(ObjectStorage storage, StoreSnapshot at, string address)
     {
         bool Has(Service service) =>
@@ -16,6 +16,10 @@ internal static class AddressUse
         IEnumerable<string> nodes = storage.Scan<Node>(at, "").Where(node => node.Status.Addresses.Any(one => one.Address == address))
             .Select(node => $"the node {node.Name}");
         IEnumerable<string> services = storage.Scan<Service>(at, "").Where(Has).Select(one => $"the Service {one.Namespace}/{one.Name}");
-        return nodes.Concat(services).Select(owner => $"ingressAddress must be free, but {address} belongs to {owner}").FirstOrDefault();
+        var state = IngressState.Of(storage.Find<Service>(at, IngressState.Namespace, IngressState.ServiceName)?.Value);
+        IEnumerable<string> gateways = state.GatewayAddresses.Where(one => one.Address == address)
+            .Select(_ => "a Gateway, which would then be served on every node");
+        string? owner = nodes.Concat(services).Concat(gateways).FirstOrDefault();
+        return owner is null ? null : $"ingressAddress must be free, but {address} belongs to {owner}";
     }
 }

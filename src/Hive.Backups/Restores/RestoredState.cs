@@ -64,7 +64,7 @@ internal sealed class RestoredState(KeyValueStore store, StorageCodec codec)
     }
 
     /// <summary>
-    /// Leaves the one address of the Ingresses to the original, which still runs. On one network,
+    /// Leaves the addresses of the Ingresses and Gateways to the original, which still runs. On one network,
     /// both clusters would answer for it, and visitors would write to the wrong one.
     /// </summary>
     /// <returns>The address. Empty if there was none.</returns>
@@ -72,13 +72,18 @@ internal sealed class RestoredState(KeyValueStore store, StorageCodec codec)
     {
         ClusterSettings settings = StoredSettings.Read(store.Snapshot());
         string address = settings.Get(SettingTable.IngressAddress);
-        if (address.Length == 0) return address;
-        Apply(new PutOperation(StoredSettings.Key, settings.With(SettingTable.IngressAddress, null).ToJson()));
+        if (address.Length > 0) Apply(new PutOperation(StoredSettings.Key, settings.With(SettingTable.IngressAddress, null).ToJson()));
 
         // A drone with the name of the holder could read this Service before the controller has changed it.
         foreach (Service service in Present.All<Service>(IngressState.Namespace).Where(IngressState.IsItsService))
         {
-            IngressState state = IngressState.Of(service) with { Address = "", Holders = [], FormerHolder = "" };
+            IngressState state = IngressState.Of(service);
+            if (!state.Addresses.Any()) continue;
+
+            // A Gateway that names the one address would take it as its own.
+            IEnumerable<string> used = state.GatewayClasses.Count == 0 ? [] : state.Addresses.Select(one => one.Address);
+            string[] left = [.. state.LeftAddresses.Union(used)];
+            state = state with { Address = "", Holders = [], FormerHolder = "", GatewayAddresses = [], LeftAddresses = left };
             Put(service with { Metadata = service.Metadata with { Annotations = state.WriteTo(service.Metadata.Annotations) } });
         }
         return address;

@@ -15,7 +15,7 @@ internal static class GatewayRule
         foreach (CustomObject value in cluster.Each(all))
         {
             if (!cluster.HasLasted(value.Metadata.CreationTimestamp, DiagnosisLimits.ShortGrace)) continue;
-            IEnumerable<Trouble> troubles = MissingParents(cluster, value).Concat(Refusals(space, value));
+            IEnumerable<Trouble> troubles = MissingParents(cluster, value).Concat(Refusals(space, value)).Concat(Exposures(cluster, value));
             foreach (Trouble trouble in troubles.DistinctBy(one => one.Finding.Key)) yield return trouble;
         }
     }
@@ -46,6 +46,26 @@ internal static class GatewayRule
                 Blame = past => past.Newest(past.Deleted(parent), OwnChange(past)),
             };
             yield return new Trouble(cluster.NameOf(value), "is not served", finding);
+        }
+    }
+
+    private static IEnumerable<Trouble> Exposures(ClusterView cluster, CustomObject value)
+    {
+        if (!Covers(cluster, value)) yield break;
+        IReadOnlyList<ServedGateway> all = cluster.Derived.Gateways;
+        ServedGateway? gateway = all.FirstOrDefault(one => one.Source.Namespace == value.Namespace && one.Source.Name == value.Name);
+        if (gateway is { IsTolerated: true })
+        {
+            const string Cause = "it names an address of its own, but is served on every node and at the setting ingressAddress";
+            const string Remedy = "Name the address in spec.addresses. After its next change, the Gateway is served only there.";
+            var finding = new Finding("gateway-exposed", Cause, Remedy) { Key = "address" };
+            yield return new Trouble(cluster.NameOf(value), "is not private", finding);
+        }
+        else if (gateway?.FindExposure(all) is { } exposure)
+        {
+            string remedy = $"{ServedGateway.HowToKeepPrivate}. Give a public one the address of the setting ingressAddress.";
+            var finding = new Finding("gateway-exposed", exposure, remedy) { Key = "shared", Severity = Severity.Warning, Fades = true };
+            yield return new Trouble(cluster.NameOf(value), "is not private", finding);
         }
     }
 

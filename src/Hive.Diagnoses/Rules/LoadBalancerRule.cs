@@ -1,6 +1,6 @@
 namespace Hive.Diagnoses;
 
-/// <summary>A Service of the type LoadBalancer gets no address, or not all of its ports.</summary>
+/// <summary>A Service of the type LoadBalancer gets no address, a faulty one, or not all of its ports.</summary>
 internal static class LoadBalancerRule
 {
     public static IEnumerable<Trouble> Examine(NamespaceView space)
@@ -11,6 +11,11 @@ internal static class LoadBalancerRule
             {
                 yield return new Trouble(space.Cluster.NameOf(service), "lacks a port of the nodes", new Finding("load-balancer", lack,
                     "Give the Service another port, or set a range of addresses with the setting loadBalancers."));
+            }
+            foreach (string address in service.Status.LoadBalancer.Ingress.Select(entry => entry.Ip))
+            {
+                if (IngressAddressRule.FindFault(space.Cluster, "load-balancer", address) is not { } fault) continue;
+                yield return new Trouble(space.Cluster.NameOf(service), "has an external address that does not work", fault);
             }
             if (service is not { Spec.Type: "LoadBalancer", Status.LoadBalancer.Ingress.Count: 0 }) continue;
             if (service.Metadata.DeletionTimestamp is not null) continue;

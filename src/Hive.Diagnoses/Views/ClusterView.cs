@@ -84,7 +84,7 @@ public sealed class ClusterView(IObjectSource source, DateTimeOffset now)
     internal IngressState IngressState => field ??=
         IngressState.Of(source.Find(KindOf<Service>.Definition, IngressState.Namespace, IngressState.ServiceName) as Service);
 
-    private DerivedIngresses Derived => field ??= new(this, source);
+    internal DerivedIngresses Derived => field ??= new(this, source);
 
     internal KindDefinition? FindGatewayKind(string plural) =>
         CustomKinds.FirstOrDefault(kind => kind.Group == GatewayApi.Group && kind.Plural == plural);

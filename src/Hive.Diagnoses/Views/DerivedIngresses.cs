@@ -10,6 +10,9 @@ internal sealed class DerivedIngresses(ClusterView cluster, IObjectSource source
         (kind, space) => cluster.Budget.Each(source.Scan(kind, space, ""), Cost.Examination),
         name => source.Find(KindOf<Namespace>.Definition, "", name) as Namespace);
 
+    /// <summary>The Gateways of all namespaces. The caller may not read them all, so they must not be named.</summary>
+    public IReadOnlyList<ServedGateway> Gateways => field ??= [.. _gateways.GatewaysIn("")];
+
     public IReadOnlyDictionary<string, Ingress> In(string space)
     {
         if (_bySpace.TryGetValue(space, out var known)) return known;

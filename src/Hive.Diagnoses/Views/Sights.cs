@@ -28,6 +28,11 @@ public sealed class Sights(IEnumerable<ReceivedSight> reports)
     internal ILookup<string, string> TakenPorts => field ??=
         All.SelectMany(one => one.Sight.TakenPorts, (one, port) => (one.Node, port)).ToLookup(one => one.port, one => one.Node);
 
+    private ILookup<string, AddressSight> Addresses => field ??= All.SelectMany(one => one.Sight.Addresses).ToLookup(one => one.Address);
+
+    /// <summary>The worst fault that a node observes at an address. Null if there is none.</summary>
+    internal AddressSight? OfAddress(string address) => Addresses[address].MaxBy(one => one.Fault);
+
     internal NodeSight? Of(Node node) => _byNode.GetValueOrDefault(node.Name)?.Sight;
 
     /// <summary>Only the pod's own node is believed.</summary>

@@ -50,14 +50,14 @@ internal sealed class AcmeKeeper(ObjectServer server, SelfCheck check, TimeSpan 
         }
     }
 
-    /// <summary>The holds also keep a confined namespace from taking a host whose Ingress is deleted for a while.</summary>
+    /// <summary>The holds also say whose certificate a host shows, and keep a host whose Ingress is deleted for a while.</summary>
     private async Task KeepWithoutOrdersAsync(AcmeRecords records, CancellationToken cancellation)
     {
         await records.DeleteAsync(AcmeSecrets.Challenges, cancellation);
         if (++_ticks % TicksForHolds != 0) return;
         StoreSnapshot state = records.State;
-        if (records.Find(AcmeSecrets.Hosts) is null && !server.Storage.Scan<Namespace>(state, "").Any(Confinement.IsConfined)) return;
         Ingress[] ingresses = new StoredRoutes(server.Storage, server.Served.Current, state).ForCertificates();
+        if (records.Find(AcmeSecrets.Hosts) is null && !ingresses.Any(HiveIngress.Serves)) return;
         await records.UpdateHoldsAsync(ingresses, StoredSettings.Read(state), cancellation);
     }
 

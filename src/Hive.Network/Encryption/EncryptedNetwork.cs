@@ -12,16 +12,15 @@ using Hive.Platform.Netlink;
 namespace Hive.Network.Encryption;
 
 /// <summary>
-/// Carries out <see cref="SettingTable.EncryptPodNetwork"/>. The two guards come before the device and do not
-/// need it, so every failure stops packets. A folder with the key and the nodes exists while encryption is
-/// on, for a start without queens.
+/// Carries out <see cref="SettingTable.EncryptPodNetwork"/> on Linux. A folder with the key and the nodes exists
+/// while encryption is on, for a start without queens.
 /// </summary>
 internal sealed class EncryptedNetwork(NodeNames names, NodeNetworkOptions options) : IDisposable
 {
     private const int UsualMtu = 1500;
     private static readonly AddressFamily[] Families = [AddressFamily.InterNetwork, AddressFamily.InterNetworkV6];
     private readonly SemaphoreSlim _turn = new(1, 1);
-    private readonly TunnelRoutes _routes = new(names, options.Repairs);
+    private readonly TunnelApplier _applier = new(new TunnelRoutes(names, options.Repairs), options.Encryption);
     private readonly TunnelFilter _filter = new(names, options);
     private readonly TunnelDevice _device = new(names.WireGuard, options.Repairs);
     private StoredCollection<Node>? _stored;
@@ -38,9 +37,8 @@ internal sealed class EncryptedNetwork(NodeNames names, NodeNetworkOptions optio
     /// <summary>Returns null until the Services are known.</summary>
     public Func<IEnumerable<Service>?> Services { get; set; } = () => null;
 
-    /// <summary>Only a queen's answer turns encryption off, never a lost file of settings.</summary>
-    public bool IsWanted =>
-        (!options.AreSettingsHeard() && Directory.Exists(Folder)) || options.Settings().Get(SettingTable.EncryptPodNetwork);
+    public bool IsWanted => TunnelApplier.IsWanted(
+        options.Settings().Get(SettingTable.EncryptPodNetwork), options.AreSettingsHeard(), wasOn: Directory.Exists(Folder));
 
     private EncryptionState State => options.Encryption;
 
@@ -60,7 +58,9 @@ internal sealed class EncryptedNetwork(NodeNames names, NodeNetworkOptions optio
             bool isWanted = IsWanted;
             if (!isWanted && _isRemoved) return;
             using NetlinkSocket kernel = NetlinkSocket.Open();
-            string? failure = isWanted ? await EncryptAsync(kernel, cancellation) : await TryAsync(() => RemoveAsync(kernel));
+            string? failure = isWanted
+                ? await EncryptAsync(kernel, cancellation)
+                : await TunnelApplier.TryAsync(() => RemoveAsync(kernel));
             string problem = failure is null ? "" : $"encryptPodNetwork cannot be applied: {failure}";
             if (failure is not null && problem != State.Problem) options.Log.EncryptionFails(problem);
             State.Problem = problem;
@@ -83,29 +83,19 @@ internal sealed class EncryptedNetwork(NodeNames names, NodeNetworkOptions optio
         _isRemoved = false;
         _services = Services() ?? _services ?? new StoredCollection<Service>(options.StateFile("services")).Read(options.Log) ?? [];
         TunnelPlan plan = Plan(kernel, _services);
-        IPAddress[] gateways = [.. Families.SelectMany(family => RouteRequests.ListAddresses(kernel, names.GatewayLabel, family))
-            .Where(one => one.IsOurs).Select(one => one.Address)];
-        string? routes = Try(() => _routes.Keep(kernel, plan, gateways));
-        string? filter = await TryAsync(() => _filter.KeepAsync(plan, gateways, _services, cancellation));
-        State.IsUnguarded = routes is not null && filter is not null;
-        if (State.Ways?.SequenceEqual(plan.Ways) != true) State.Ways = plan.Ways;
-        string? flows = Try(() => _filter.EndOlderFlows(plan));
-        string? device = await TryAsync(() => _device.KeepAsync(kernel, LoadKey(), plan, MtuOf(kernel), cancellation));
-        // A new device has no routes yet.
-        string? failure = Try(() => _routes.Keep(kernel, plan, gateways)) ?? filter ?? device;
+        (string? failure, string? flows) = await _applier.ApplyAsync(new Linux(this, kernel, names), plan, cancellation);
         (State.Port, State.Applied) = (_device.Port, failure is null ? Tuple.Create(_key!.Public, _device.Port) : null);
         return failure ?? flows;
     }
 
     private async Task RemoveAsync(NetlinkSocket kernel)
     {
-        bool wasOn = State.Ways is not null || Directory.Exists(Folder) || _routes.IsPresent(kernel);
+        var linux = new Linux(this, kernel, names);
+        bool wasOn = State.Ways is not null || Directory.Exists(Folder) || linux.Routing.ListRules().Count > 0;
         (_key, _stored, _nodes) = (null, null, null);
         if (wasOn)
         {
-            await _filter.RemoveAsync();
-            if (LinkRequests.IndexOf(kernel, names.WireGuard) is not null) _device.Remove(kernel);
-            _routes.Remove(kernel);
+            await _applier.RemoveAsync(linux);
             if (Directory.Exists(Folder)) RemoveFolder();
         }
         (State.Ways, State.Applied, State.Port, State.IsUnguarded) = (null, null, 0, false);
@@ -166,29 +156,30 @@ internal sealed class EncryptedNetwork(NodeNames names, NodeNetworkOptions optio
         return LinkRequests.List(kernel).FirstOrDefault(link => link.Index == index && index != KernelPass.Loopback)?.Mtu ?? UsualMtu;
     }
 
-    private static string? Try(Action step)
+    /// <summary>This machine during one pass.</summary>
+    private sealed class Linux(EncryptedNetwork network, NetlinkSocket kernel, NodeNames names) : ITunnelKernel
     {
-        try
-        {
-            step();
-            return null;
-        }
-        catch (NetlinkException failure)
-        {
-            return $"the kernel refuses a change: {failure.Message}";
-        }
-    }
+        public IRoutingKernel Routing { get; } = new NetlinkRouting(kernel, names);
 
-    private static async Task<string?> TryAsync(Func<Task> step)
-    {
-        try
+        public IPAddress[] ListGateways() =>
+        [
+            .. Families.SelectMany(family => RouteRequests.ListAddresses(kernel, names.GatewayLabel, family))
+                .Where(one => one.IsOurs).Select(one => one.Address),
+        ];
+
+        public Task KeepFilterAsync(TunnelPlan plan, IPAddress[] gateways, CancellationToken cancellation) =>
+            network._filter.KeepAsync(plan, gateways, network._services!, cancellation);
+
+        public void EndOlderFlows(TunnelPlan plan) => network._filter.EndOlderFlows(plan);
+
+        public Task KeepDeviceAsync(TunnelPlan plan, CancellationToken cancellation) =>
+            network._device.KeepAsync(kernel, network.LoadKey(), plan, network.MtuOf(kernel), cancellation);
+
+        public Task RemoveFilterAsync() => network._filter.RemoveAsync();
+
+        public void RemoveDevice()
         {
-            await step();
-            return null;
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            return failure.Message;
+            if (LinkRequests.IndexOf(kernel, names.WireGuard) is not null) network._device.Remove(kernel);
         }
     }
 }

@@ -38,7 +38,7 @@ internal sealed class CertificateWatch(IPEndPoint listener, IngressCertificates 
         long began = clock.GetTimestamp();
         foreach (string host in names.Where(IsDue).OrderBy(name => CurrentOf(name)?.At).Take(MostInRound))
         {
-            object chosen = certificates.Find(host);
+            object chosen = certificates.Find(new HostAt(host));
             DoorAnswer answer = await new DoorCall(listener, IsTls: true, host).SendAsync(ListenerWatch.Patience, cancellation);
             bool hasFailed = answer.Problem is not null && !ClientSockets.OfProcess.IsBusy;
             int failures = hasFailed ? (CurrentOf(host)?.Failures ?? 0) + 1 : 0;
@@ -75,7 +75,7 @@ internal sealed class CertificateWatch(IPEndPoint listener, IngressCertificates 
 
     /// <summary>Returns null if the host has got another certificate since its last handshake.</summary>
     private Handshake? CurrentOf(string host) =>
-        _last.TryGetValue(host, out Handshake? last) && ReferenceEquals(last.Chosen, certificates.Find(host)) ? last : null;
+        _last.TryGetValue(host, out Handshake? last) && ReferenceEquals(last.Chosen, certificates.Find(new(host))) ? last : null;
 
     /// <param name="Chosen">The certificate that the proxy had for the host at that time.</param>
     private sealed record Handshake(object Chosen, DoorAnswer Answer, int Failures, long At);

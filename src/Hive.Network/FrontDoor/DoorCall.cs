@@ -26,6 +26,13 @@ public sealed record DoorCall(IPEndPoint Listener, bool IsTls, string Host, stri
     /// <summary>A name that <see cref="Host"/> matches.</summary>
     private string Name => Host.Length == 0 ? OwnName : Host.Replace("*", OwnName, StringComparison.Ordinal);
 
+    /// <summary>True if the call goes to the machine that has the address, and not to this machine's own proxy.</summary>
+    private bool TakesVisitorsWay { get; init; }
+
+    /// <summary>Asks the holder of a moving address for its health. It needs root.</summary>
+    public static DoorCall AsVisitor(IPAddress address, bool isTls) =>
+        new(new IPEndPoint(address, isTls ? 443 : 80), isTls, "", Ingresses.RouteHandler.HealthPath) { TakesVisitorsWay = true };
+
     /// <summary>The address at which a machine reaches the listeners of its own node.</summary>
     public static IPAddress LocalAddressOf(IPAddress node)
     {
@@ -57,6 +64,7 @@ public sealed record DoorCall(IPEndPoint Listener, bool IsTls, string Host, stri
     private async Task<DoorAnswer> ExchangeAsync(CancellationToken cancellation)
     {
         using var client = new TcpClient(Listener.AddressFamily) { NoDelay = true };
+        if (TakesVisitorsWay) IngressMark.Set(client.Client, ServiceMark.AsVisitor);
         await client.ConnectAsync(Listener, cancellation);
         if (!IsTls) return new(null, Code: await RequestAsync(client.GetStream(), cancellation));
 

@@ -39,7 +39,7 @@ internal sealed class DoorWatch
     {
         IngressTable table = _table;
         if (table.IsEmpty) return "";
-        bool needsTls = _http.Port == 0 || table.Ingresses.Any(one => one.Ingress.Spec.Tls.Count > 0);
+        bool needsTls = _http.Port == 0 || table.All.SelectMany(one => one.Ingresses).Any(one => one.Ingress.Spec.Tls.Count > 0);
         ListenerWatch[] needed = needsTls ? [_http, _https] : [_http];
         return string.Join("; ", needed.Select(listener => FaultOf(listener, nodes)).OfType<string>());
     }

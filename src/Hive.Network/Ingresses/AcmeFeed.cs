@@ -4,7 +4,7 @@ using Hive.Objects;
 
 namespace Hive.Network.Ingresses;
 
-/// <summary>Follows the open challenges and the holders of hosts while ACME is on.</summary>
+/// <summary>Follows the holders of hosts while there are routes, and the open challenges while ACME is on.</summary>
 internal sealed class AcmeFeed : IAsyncDisposable
 {
     private static readonly SecretName Hosts = new(AcmeSecrets.Namespace, AcmeSecrets.Hosts);
@@ -22,11 +22,11 @@ internal sealed class AcmeFeed : IAsyncDisposable
         _secrets.Find(Challenges) is { } open && open.Data.TryGetValue(token, out Bytes answer) ? answer.ToString() : null;
 
     /// <summary>Starts or stops following, and returns the holders.</summary>
-    public async Task<HostHolds> ApplyAsync(ClusterSettings settings)
+    public async Task<HostHolds> ApplyAsync(ClusterSettings settings, bool hasRoutes)
     {
         bool isOn = settings.Get(AcmeSettings.AcceptTerms);
-        await _secrets.FollowAsync(isOn ? [Hosts, Challenges] : []);
-        return isOn ? _holds : HostHolds.None;
+        await _secrets.FollowAsync(isOn ? [Hosts, Challenges] : hasRoutes ? [Hosts] : []);
+        return isOn || hasRoutes ? _holds : HostHolds.None;
     }
 
     public ValueTask DisposeAsync() => _secrets.DisposeAsync();

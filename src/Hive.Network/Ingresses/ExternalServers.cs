@@ -25,10 +25,11 @@ internal sealed class ExternalServers(bool isLocal)
     {
         IEnumerable<string> ofNodes = nodes.SelectMany(node => node.Status.Addresses.Select(one => one.Address).Concat(node.Spec.PodCIDRs));
         IEnumerable<string> ofBalancers = services.SelectMany(service => service.Status.LoadBalancer.Ingress).Select(entry => entry.Ip);
+        IEnumerable<string> ofProxy = state.Addresses.Select(one => one.Address);
         return
         [
             .. options.PodRanges, .. options.ServiceRanges.All, .. options.MemberAddresses.Select(Pods.AddressRange.Only),
-            .. ofNodes.Concat(ofBalancers).Append(state.Address).Select(AddressText.AddressOrRange).OfType<IPNetwork>(),
+            .. ofNodes.Concat(ofBalancers).Concat(ofProxy).Select(AddressText.AddressOrRange).OfType<IPNetwork>(),
         ];
     }
 

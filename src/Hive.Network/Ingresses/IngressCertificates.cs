@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -17,17 +16,17 @@ internal sealed class IngressCertificates(KubernetesClient client, NodeNetworkOp
     private static readonly TimeSpan LifeOfOwn = TimeSpan.FromDays(3650), FirstPatience = TimeSpan.FromSeconds(10);
     private readonly FollowedSecrets<Loaded> _secrets = new(client, options, "secrets", (secret, last) => Read(secret, last, options));
     private readonly Lazy<SslStreamCertificateContext> _own = new(() => MakeOwn(options.Clock.GetUtcNow()));
-    private Dictionary<string, SecretName> _byHost = [];
+    private Dictionary<HostAt, SecretName> _byHost = [];
     private bool _isStarted;
 
     /// <summary>
     /// The certificate for a host. A host without one gets an untrusted certificate, so that the
     /// client can report which name has none.
     /// </summary>
-    public SslStreamCertificateContext Find(string? host)
+    public SslStreamCertificateContext Find(HostAt asked)
     {
-        Dictionary<string, SecretName> byHost = Volatile.Read(ref _byHost);
-        foreach (string name in IngressHosts.Of(host ?? ""))
+        Dictionary<HostAt, SecretName> byHost = Volatile.Read(ref _byHost);
+        foreach (HostAt name in IngressHosts.Of(asked.Host).Select(host => asked with { Host = host }))
         {
             if (byHost.TryGetValue(name, out SecretName secret) && _secrets.Find(secret)?.Context is { } certificate) return certificate;
         }
@@ -38,10 +37,14 @@ internal sealed class IngressCertificates(KubernetesClient client, NodeNetworkOp
 
     public IngressCertificate? FactsOf(string space, string secret) => _secrets.Find(new SecretName(space, secret))?.Facts;
 
-    /// <summary>Watches exactly these Secrets.</summary>
-    public async Task ApplyAsync(ImmutableArray<IngressSecret> wanted)
+    /// <summary>Watches exactly the Secrets of these routes.</summary>
+    public async Task ApplyAsync(IngressTable routes)
     {
-        Volatile.Write(ref _byHost, wanted.ToDictionary(one => one.Host, one => new SecretName(one.Namespace, one.Name)));
+        var wanted =
+            from table in routes.All
+            from secret in table.Secrets
+            select (new HostAt(secret.Host, table.Entrance), new SecretName(secret.Namespace, secret.Name));
+        Volatile.Write(ref _byHost, wanted.ToDictionary());
         await _secrets.FollowAsync(_byHost.Values);
         if (_isStarted) return;
         _isStarted = true;

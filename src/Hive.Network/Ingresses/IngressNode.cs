@@ -47,8 +47,11 @@ internal sealed class IngressNode : IAsyncDisposable
         _door = new DoorWatch(_proxy, _certificates, options);
     }
 
-    /// <inheritdoc cref="AddressKeeper.FindHoldable"/>
-    public Func<string> FindHoldable { get; init; } = () => "";
+    /// <inheritdoc cref="AddressKeeper.Describe"/>
+    public Func<NodeProxy, NodeProxy> AddAddresses { get; init; } = proxy => proxy;
+
+    /// <summary>Returns the value of <see cref="NodeHardware.Annotation"/>.</summary>
+    public Func<string> Hardware { get; init; } = () => "";
 
     /// <summary>True once the proxy has got its first routes, and has tried to open its ports.</summary>
     public bool HasStarted { get; private set; }
@@ -76,11 +79,11 @@ internal sealed class IngressNode : IAsyncDisposable
         if (services.FirstOrDefault(IngressState.IsItsService) is { } own) _state = IngressState.Of(own);
         if (await _gateways.ApplyAsync(_state, _ingresses.IsHeard) is not { } gateways) return false;
         _proxy.Routes.External.ClusterRanges = ExternalServers.RangesOf(_options, nodes, services, _state);
-        HostHolds holds = await _acme.ApplyAsync(_options.Settings());
+        HostHolds holds = await _acme.ApplyAsync(_options.Settings(), hasRoutes: _ingresses.All().Any() || gateways.HasListeners);
         var reach = new EndpointReach(_options.Node, nodes) { DeadNodes = deadNodes };
         IngressTable table = _table = IngressTable.Build(
             _ingresses.All(), services, slices, reach, _options.Settings(), _table, holds, _state, gateways);
-        await _certificates.ApplyAsync(table.Secrets);
+        await _certificates.ApplyAsync(table);
         await _passwords.FollowAsync(table.PasswordSecrets);
         string? problem = await _proxy.ApplyAsync(table, cancellation);
         if (problem is not null && problem != _problem)
@@ -103,7 +106,7 @@ internal sealed class IngressNode : IAsyncDisposable
     public NodeSight Look()
     {
         HashSet<IngressFlaw> before = _flaws;
-        _flaws = [.. _door.AddTo(FlawsOf(_table ?? IngressTable.Empty))];
+        _flaws = [.. _door.AddTo((_table ?? IngressTable.Empty).All.SelectMany(FlawsOf))];
         IngressFlaw[] lasting = [.. _flaws.Where(before.Contains)];
         _warnings.Flaws = lasting.ToLookup(flaw => (flaw.Namespace, flaw.Ingress));
         IngressFlaw[] worstFirst = [.. lasting.OrderBy(IsWarning)];
@@ -140,10 +143,10 @@ internal sealed class IngressNode : IAsyncDisposable
 
     private string? AnswerTo(string token) => token == ListenerWatch.Token ? "" : _acme.AnswerTo(token);
 
-    private SslStreamCertificateContext CertificateOf(string? host)
+    private SslStreamCertificateContext CertificateOf(HostAt host)
     {
         SslStreamCertificateContext found = _certificates.Find(host);
-        _proxy.Answers.CountHandshake(host ?? "", hasCertificate: !_certificates.IsStandIn(found));
+        _proxy.Answers.CountHandshake(host, hasCertificate: !_certificates.IsStandIn(found));
         return found;
     }
 
@@ -154,19 +157,21 @@ internal sealed class IngressNode : IAsyncDisposable
     private async Task<bool> TellPortsAsync(string ports, string fault, CancellationToken cancellation)
     {
         string state = HiveIngress.FaultText(ports, fault);
-        string? proxy = ports.Length == 0 ? null : new NodeProxy(_options.Ingress.Http, _options.Ingress.Https, FindHoldable()).ToString();
-        if (state + proxy == _told) return true;
+        string? proxy = ports.Length == 0 ? null : AddAddresses(new(_options.Ingress.Http, _options.Ingress.Https, "")).ToString();
+        string hardware = Hardware();
+        if (state + proxy + hardware == _told) return true;
         var annotations = new JsonObject
         {
             [HiveIngress.PortsAnnotation] = ports.Length == 0 ? null : ports,
             [HiveIngress.GuardsAnnotation] = ports.Length == 0 ? null : "true",
             [NodeProxy.Annotation] = proxy,
+            [NodeHardware.Annotation] = hardware,
             [HiveIngress.FaultAnnotation] = fault.Length == 0 ? null : state,
         };
         ApiAnswer answer = await _client.PatchAsync(
             $"/api/v1/nodes/{_options.Node}", new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = annotations } },
             KubernetesClient.MergePatch, cancellation);
-        if (answer.Ok) _told = state + proxy;
+        if (answer.Ok) _told = state + proxy + hardware;
         return answer.Ok;
     }
 }

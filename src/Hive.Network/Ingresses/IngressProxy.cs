@@ -10,6 +10,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
@@ -28,7 +29,7 @@ internal sealed class IngressProxy : IAsyncDisposable
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
     private readonly IPAddress _address;
     private readonly IngressPorts _ports;
-    private readonly Func<string?, SslStreamCertificateContext> _certificates;
+    private readonly Func<HostAt, SslStreamCertificateContext> _certificates;
     private readonly RouteHandler _routes;
     private readonly ClientSockets _sockets;
     private IngressTable _table = IngressTable.Empty;
@@ -40,7 +41,7 @@ internal sealed class IngressProxy : IAsyncDisposable
     private ImmutableSortedDictionary<int, WebApplication> _open = ImmutableSortedDictionary<int, WebApplication>.Empty;
 
     public IngressProxy(
-        IPAddress address, IngressPorts ports, Func<string?, SslStreamCertificateContext> certificates,
+        IPAddress address, IngressPorts ports, Func<HostAt, SslStreamCertificateContext> certificates,
         Func<SecretName, PasswordSecret?> passwords, ClientSockets? sockets = null)
     {
         (_address, _ports, _certificates) = (address, ports, certificates);
@@ -123,9 +124,7 @@ internal sealed class IngressProxy : IAsyncDisposable
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
-            // Each route has its own limits for the size of a body and for pauses in it.
-            kestrel.Limits.MaxRequestBodySize = null;
-            kestrel.Limits.MinRequestBodyDataRate = null;
+            ProxyLimits.Apply(kestrel.Limits);
             // Latin-1 maps each byte to one character and back, so values of headers pass unchanged.
             kestrel.RequestHeaderEncodingSelector = kestrel.ResponseHeaderEncodingSelector = _ => Encoding.Latin1;
             kestrel.Listen(_address, port, listen =>
@@ -137,7 +136,8 @@ internal sealed class IngressProxy : IAsyncDisposable
                     listen.Use(next => LoopConnection.NoteHandshake(next, begins: true));
                     listen.UseHttps(new TlsHandshakeCallbackOptions
                     {
-                        OnConnection = connection => ValueTask.FromResult(TlsFor(connection.ClientHelloInfo.ServerName)),
+                        HandshakeTimeout = ProxyLimits.HeadTimeout,
+                        OnConnection = connection => ValueTask.FromResult(TlsFor(connection)),
                     });
                     listen.Use(next => LoopConnection.NoteHandshake(next, begins: false));
                 }
@@ -159,7 +159,7 @@ internal sealed class IngressProxy : IAsyncDisposable
         return server;
 
         Task ServeAsync(HttpContext context) =>
-            _routes.ServeAsync(context, Volatile.Read(ref _table), forwarder, _ports.Https == 0 ? null : _ports.Https);
+            _routes.ServeAsync(context, TableFor(context.Features), forwarder, _ports.Https == 0 ? null : _ports.Https);
 
         // Each stream of a connection holds as much memory as a socket.
         async Task ServeStreamAsync(HttpContext context)
@@ -169,9 +169,16 @@ internal sealed class IngressProxy : IAsyncDisposable
         }
     }
 
-    private SslServerAuthenticationOptions TlsFor(string host) => new()
+    /// <summary>Returns the routes for the address that the caller has dialled.</summary>
+    private IngressTable TableFor(IFeatureCollection connection)
     {
-        ServerCertificateContext = _certificates(host),
+        IngressTable table = Volatile.Read(ref _table);
+        return table.Private.IsEmpty ? table : table.At(connection.GetRequiredFeature<LoopConnection>().Dialled);
+    }
+
+    private SslServerAuthenticationOptions TlsFor(TlsHandshakeCallbackContext hello) => new()
+    {
+        ServerCertificateContext = _certificates(new(hello.ClientHelloInfo.ServerName ?? "", TableFor(hello.Connection.Features).Entrance)),
         ApplicationProtocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
     };
 }

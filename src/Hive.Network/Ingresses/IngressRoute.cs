@@ -75,6 +75,9 @@ public sealed record IngressRoute(string Path, bool IsExact, bool IsDefault, boo
     /// <summary>The host of the rule. It may be empty or a wildcard.</summary>
     public string Host { get; init; } = "";
 
+    /// <summary>The address of its private Gateway. Empty if it is served at the shared addresses.</summary>
+    public string Entrance { get; init; } = "";
+
     public IngressOptions Options { get; init; } = IngressOptions.Plain;
 
     internal Time? CreatedAt { get; init; }
@@ -108,3 +111,7 @@ public sealed record IngressRoute(string Path, bool IsExact, bool IsDefault, boo
 
 /// <summary>A Secret with a certificate, and its host. An empty host is the default for all others.</summary>
 public sealed record IngressSecret(string Host, string Namespace, string Name);
+
+/// <summary>A host, as a caller asks for it at one address.</summary>
+/// <param name="Entrance">The address of a private Gateway. Empty for all other addresses.</param>
+internal readonly record struct HostAt(string Host, string Entrance = "");

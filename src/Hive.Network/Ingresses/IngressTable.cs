@@ -26,7 +26,16 @@ public sealed class IngressTable
     public ImmutableArray<IngressSecret> Secrets { get; private init; } = [];
 
     /// <summary>True if there is no route and no listener of a Gateway.</summary>
-    public bool IsEmpty => _hosts.IsEmpty && !HasListeners;
+    public bool IsEmpty => _hosts.IsEmpty && !HasListeners && Private.IsEmpty;
+
+    /// <summary>The address of the private Gateways whose routes this table has. Empty for the table of all other addresses.</summary>
+    internal string Entrance { get; private init; } = "";
+
+    /// <summary>The tables of private Gateways. No other table has their routes and certificates.</summary>
+    internal ImmutableDictionary<IPAddress, IngressTable> Private { get; private init; } = [];
+
+    /// <summary>This table and those of private Gateways.</summary>
+    internal IEnumerable<IngressTable> All => Private.Values.Prepend(this);
 
     internal ImmutableArray<(Ingress Ingress, IngressOptions Options)> Ingresses { get; private init; } = [];
 
@@ -54,6 +63,9 @@ public sealed class IngressTable
 
     private HostHolds Holds { get; init; } = HostHolds.None;
 
+    /// <summary>Without Hive's own orders, another issuer may serve a host whose hold has not lapsed yet.</summary>
+    private bool GuardsChallenges { get; init; }
+
     private ImmutableArray<ParsedIngress> Parsed { get; init; } = [];
 
     /// <summary>An Ingress that is refused keeps its routes, so that no other route gets their requests.</summary>
@@ -74,7 +86,11 @@ public sealed class IngressTable
             .GroupBy(ingress => ingress.Metadata.Namespace, StringComparer.Ordinal)
             .SelectMany(space => ParsedIngress.OfNamespace(space, known.GetValueOrDefault))
             .OrderBy(one => one.Options.IsCanary).ThenBy(one => one.Ingress, IngressFlaws.OldestFirst)];
-        if (served.IsEmpty && !gateways.HasListeners) return Empty;
+        static IPAddress AddressOf(GatewayRoutes routes) => IPAddress.Parse(routes.Address);
+        IngressTable BuildPrivate(GatewayRoutes routes) =>
+            Build([], services, slices, reach, settings, previous?.Private.GetValueOrDefault(AddressOf(routes)), holds, state, routes);
+
+        if (served.IsEmpty && !gateways.HasListeners && gateways.Private.IsEmpty && gateways.Address.Length == 0) return Empty;
         ImmutableArray<(Ingress Ingress, IngressOptions Options)> all =
         [
             .. served.Select(one => (one.Ingress, one.Options)).Concat(gateways.Derived.Select(one => (one, IngressOptions.Plain)))
@@ -88,6 +104,9 @@ public sealed class IngressTable
             .GroupBy(route => route.Host, StringComparer.Ordinal)
             .ToImmutableSortedDictionary(host => host.Key, RouteOrder.Of, StringComparer.Ordinal))
         {
+            Entrance = gateways.Address,
+            Private = gateways.Private.ToImmutableDictionary(AddressOf, BuildPrivate),
+            GuardsChallenges = settings.Get(AcmeSettings.AcceptTerms),
             Parsed = served,
             Holds = holds,
             Grants = settings.Get(AcmeSettings.Hosts),
@@ -114,7 +133,7 @@ public sealed class IngressTable
     {
         bool hasIngressRules = false;
         bool usesTlsListeners = HasListeners && (request?.IsHttps == true || (isHttps && HasTlsListener(host)));
-        bool isChallenge = path.StartsWith(AcmeSecrets.ChallengePath, StringComparison.Ordinal);
+        bool isChallenge = GuardsChallenges && path.StartsWith(AcmeSecrets.ChallengePath, StringComparison.Ordinal);
         foreach (string name in HasListeners ? GatewayHosts.Over(host) : IngressHosts.Of(host))
         {
             if (!_hosts.TryGetValue(name, out ImmutableArray<IngressRoute> routes)) continue;
@@ -134,6 +153,8 @@ public sealed class IngressTable
         }
         return null;
     }
+
+    internal IngressTable At(IPAddress dialled) => Private.GetValueOrDefault(dialled, this);
 
     /// <summary>True if <see cref="Find"/> may run a user's pattern for this host.</summary>
     internal bool HasPatterns(string host) => PatternHosts.Count > 0 && PatternHosts.Overlaps(IngressHosts.Of(host));

@@ -24,7 +24,8 @@ internal sealed class IngressWarnings(KubernetesClient client, NodeNetworkOption
     public void Consider(IngressTable table, IEnumerable<Node> nodes)
     {
         string[] unguarded = [.. nodes.Where(node => HiveIngress.IsServing(node) && !HiveIngress.Guards(node)).Select(node => node.Name)];
-        Volatile.Write(ref _current, () => table.Ingresses.SelectMany(one => WarningsOf(one.Ingress, one.Options, unguarded)));
+        var all = table.All.SelectMany(one => one.Ingresses);
+        Volatile.Write(ref _current, () => all.SelectMany(one => WarningsOf(one.Ingress, one.Options, unguarded)));
     }
 
     /// <summary>A warning is sent in its second round, because a new Secret needs a moment to arrive.</summary>

@@ -17,7 +17,7 @@ internal sealed class PodClient : IDisposable
 {
     private static readonly HttpRequestOptionsKey<TimeSpan> ConnectTimeout = new(nameof(ConnectTimeout));
 
-    /// <summary>Maximum number of pods that are tried for one request if connecting fails.</summary>
+    /// <summary>Maximum number of pods that are tried for one request.</summary>
     private const int Tries = 3;
     private static readonly TimeSpan LongestHandshake = TimeSpan.FromSeconds(75), ResolveAgainAfter = TimeSpan.FromMinutes(1);
     private readonly PodDialer _dialer;
@@ -52,7 +52,10 @@ internal sealed class PodClient : IDisposable
         RequestHeaderEncodingSelector = (_, _) => Encoding.Latin1,
         ResponseHeaderEncodingSelector = (_, _) => Encoding.Latin1,
         ConnectTimeout = LongestHandshake,
+        MaxResponseHeadersLength = ProxyLimits.HeaderBytes >> 10,
         ConnectCallback = (context, cancellation) => ConnectAsync(context, open, cancellation),
+        PlaintextStreamFilter = (context, _) =>
+            new(context.NegotiatedHttpVersion.Major == 1 ? new AnswerStream(context.PlaintextStream) : context.PlaintextStream),
     };
 
     /// <summary>The default is not stored, because a request's first option costs a dictionary.</summary>
@@ -62,9 +65,6 @@ internal sealed class PodClient : IDisposable
     }
 
     public static OwnAnswer TooLarge(long most) => new(413, $"the body is larger than {most} bytes");
-
-    public static bool IsUnreachable(Exception? failure) =>
-        failure is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError };
 
     /// <summary>Scheme, address and port of the pods to try for one request. The target must have pods.</summary>
     /// <param name="preferred">The index of the first pod. Negative for the pod whose turn it is.</param>
@@ -82,6 +82,7 @@ internal sealed class PodClient : IDisposable
         bool mayBeQuiet = route.Options.KeepsQuietStreams && QuietStreams.IsAskedFor(context.Request);
         if (mayBeQuiet) QuietStreams.KeepAlive(context);
         using CancellationTokenSource? deadline = route.Gateway?.Rule.Timeout is { Ticks: > 0 } timeout ? new(timeout) : null;
+        if (deadline is not null) context.Response.OnStarting(() => EndAtUpgrade(context, deadline));
         var config = new ForwarderRequestConfig
         {
             Version =
@@ -92,16 +93,15 @@ internal sealed class PodClient : IDisposable
         int preferred = route.Affinity is { } cookie ? CookieAffinity.FindPod(context.Request, cookie, route.Target) : -1;
         string[] origins = OriginsOf(route.Target, preferred);
         HttpMessageInvoker client = route.Target.External is null ? Http : _external;
-        for (int i = 0; ; i++)
+        var retries = new RetryRule(context.Request.Method, origins.Length);
+        while (true)
         {
-            ForwarderError error = await forwarder.SendAsync(context, origins[i], client, config, headers, deadline?.Token ?? default);
+            string origin = origins[retries.Pod];
+            ForwarderError error = await forwarder.SendAsync(context, origin, client, config, headers, deadline?.Token ?? default);
             if (error == ForwarderError.None || context.Response.HasStarted || context.RequestAborted.IsCancellationRequested) return null;
             if (deadline?.IsCancellationRequested == true) return AnswerFor(null, StatusCodes.Status504GatewayTimeout, route);
             Exception? failure = context.Features.Get<IForwarderErrorFeature>()?.Exception;
-            if (!IsBodyUnread(context) || !IsUnreachable(failure) || i + 1 == origins.Length)
-            {
-                return AnswerFor(failure, context.Response.StatusCode, route);
-            }
+            if (!IsBodyUnread(context) || !retries.TryAgainAfter(failure)) return AnswerFor(failure, context.Response.StatusCode, route);
             context.Response.Clear();
         }
     }
@@ -110,6 +110,15 @@ internal sealed class PodClient : IDisposable
     {
         Http.Dispose();
         _external.Dispose();
+    }
+
+    /// <summary>A rule's timeout bounds the time until the answer. For a WebSocket, that is the upgrade.</summary>
+    private static Task EndAtUpgrade(HttpContext context, CancellationTokenSource deadline)
+    {
+        bool isOfHttp2 = HttpMethods.IsConnect(context.Request.Method) && context.Response.StatusCode == StatusCodes.Status200OK;
+        bool isUpgrade = isOfHttp2 || context.Response.StatusCode == StatusCodes.Status101SwitchingProtocols;
+        if (isUpgrade) deadline.CancelAfter(Timeout.InfiniteTimeSpan);
+        return Task.CompletedTask;
     }
 
     /// <summary>A body can be sent only once. Kestrel makes its limit read-only at the first read.</summary>

@@ -15,7 +15,7 @@ namespace Hive.Network.Ingresses;
 internal sealed class RequestLineReader(IDuplexPipe transport) : PipeReader, IDuplexPipe
 {
     /// <summary>Kestrel refuses a longer head.</summary>
-    private const int LongestHead = 40 << 10;
+    private const int LongestHead = ProxyLimits.LineBytes + ProxyLimits.HeaderBytes;
 
     private readonly PipeReader _inner = transport.Input;
     private bool _isAtRequestLine = true, _hasReplaced;

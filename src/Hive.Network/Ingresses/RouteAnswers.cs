@@ -5,7 +5,7 @@ namespace Hive.Network.Ingresses;
 
 /// <summary>One call of the proxy.</summary>
 /// <param name="Hash">Equal for calls that should get the same answer.</param>
-internal readonly record struct RouteCall(string Host, string Path, int Hash);
+internal readonly record struct RouteCall(string Host, string Path, int Hash, string Entrance = "");
 
 /// <summary>
 /// Keeps a tally for each route, and for a while for routes that have worked and are gone. Callers
@@ -21,18 +21,19 @@ internal sealed class RouteAnswers(TimeProvider clock)
     private RouteTally[] _all = [];
     private bool _isListening;
     private volatile Dictionary<IngressRoute, RouteTally> _byRoute = [];
-    private volatile Dictionary<string, RouteTally[]> _byHost = [];
+    private volatile Dictionary<HostAt, RouteTally[]> _byHost = [];
 
     public void Apply(IngressTable table)
     {
-        static (string, string, string, string, bool, bool, (int, int)?) KeyOf(IngressRoute route) =>
-            (route.Namespace, route.Ingress, route.Host, route.Path, route.IsExact, route.IsDefault, route.Gateway?.Place);
+        static HostAt HostOf(IngressRoute route) => new(route.Host, route.Entrance);
+        static (string, string, HostAt, string, bool, bool, (int, int)?) KeyOf(IngressRoute route) =>
+            (route.Namespace, route.Ingress, HostOf(route), route.Path, route.IsExact, route.IsDefault, route.Gateway?.Place);
 
         lock (_gate)
         {
             var left = _all.ToDictionary(tally => KeyOf(tally.Route));
             var byRoute = new Dictionary<IngressRoute, RouteTally>(ReferenceEqualityComparer.Instance);
-            foreach (IngressRoute route in table.Routes.DistinctBy(KeyOf))
+            foreach (IngressRoute route in table.All.SelectMany(one => one.Routes).DistinctBy(KeyOf))
             {
                 RouteTally tally = byRoute[route] = left.Remove(KeyOf(route), out RouteTally? known) ? known : new RouteTally(route);
                 (tally.Route, tally.GoneAt) = (route, null);
@@ -41,7 +42,7 @@ internal sealed class RouteAnswers(TimeProvider clock)
             foreach (RouteTally tally in left.Values) tally.GoneAt ??= now;
             var gone = left.Values.Where(tally => tally.HasWorked && !IsForgotten(tally, now)).OrderByDescending(tally => tally.GoneAt);
             _all = [.. NodeSight.Share(gone, tally => tally.Route.Namespace, MostGone), .. byRoute.Values];
-            _byHost = _all.GroupBy(tally => tally.Route.Host).ToDictionary(host => host.Key, host => host.Take(MostOfHost).ToArray());
+            _byHost = _all.GroupBy(tally => HostOf(tally.Route)).ToDictionary(host => host.Key, host => host.Take(MostOfHost).ToArray());
             _byRoute = byRoute;
             _isListening = !table.IsEmpty;
         }
@@ -62,13 +63,13 @@ internal sealed class RouteAnswers(TimeProvider clock)
             earlier.Fail(earlier.GoneAt is null ? CallFailure.Rejected : CallFailure.NoRoute, code);
         }
         else if (code == 400 && tally is { HasWorked: false }) tally.Fail(CallFailure.Rejected, code);
-        else if (code == 404 && tally is null) FindUnused(call.Host)?.Fail(CallFailure.Rejected, code);
+        else if (code == 404 && tally is null) FindUnused(new(call.Host, call.Entrance))?.Fail(CallFailure.Rejected, code);
         else tally?.Pass();
     }
 
-    public void CountHandshake(string host, bool hasCertificate)
+    public void CountHandshake(HostAt host, bool hasCertificate)
     {
-        if (host.Length == 0 || !_byHost.TryGetValue(host, out RouteTally[]? tallies)) return;
+        if (host.Host.Length == 0 || !_byHost.TryGetValue(host, out RouteTally[]? tallies)) return;
         foreach (RouteTally tally in tallies)
         {
             if (hasCertificate) tally.CertifiedAt = clock.GetTimestamp();
@@ -92,9 +93,9 @@ internal sealed class RouteAnswers(TimeProvider clock)
     private static bool IsForgotten(RouteTally tally, TimeSpan now) => now - tally.GoneAt > RouteTally.Memory;
 
     /// <summary>Returns the first route of a host, unless one of its routes has worked.</summary>
-    private RouteTally? FindUnused(string host)
+    private RouteTally? FindUnused(HostAt host)
     {
-        if (host.Length == 0 || !_byHost.TryGetValue(host, out RouteTally[]? tallies)) return null;
+        if (host.Host.Length == 0 || !_byHost.TryGetValue(host, out RouteTally[]? tallies)) return null;
         return Array.Exists(tallies, static tally => tally.HasWorked) ? null : tallies[0];
     }
 
@@ -103,7 +104,7 @@ internal sealed class RouteAnswers(TimeProvider clock)
     {
         foreach (string name in IngressHosts.Of(call.Host))
         {
-            foreach (RouteTally tally in _byHost.GetValueOrDefault(name) ?? [])
+            foreach (RouteTally tally in _byHost.GetValueOrDefault(new(name, call.Entrance)) ?? [])
             {
                 bool mayMatch = isUnrouted && name.Length > 0 && tally is { GoneAt: not null, Route.Pattern: null };
                 if (tally.Remembers(call.Hash) || (mayMatch && tally.Route.Matches(call.Path))) return tally;

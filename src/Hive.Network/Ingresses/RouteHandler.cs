@@ -81,7 +81,7 @@ internal sealed class RouteHandler : IDisposable
         // A slow pattern must not hold the thread that serves the sockets of all other hosts.
         if (table.HasPatterns(request.Host) && !Thread.CurrentThread.IsThreadPoolThread) await Task.Yield();
         RouteChoice choice = RouteRules.Choose(table, request, httpsPort, new PatternBudget(TimeProvider.System));
-        RouteCall call = CallOf(context.Request, request);
+        RouteCall call = CallOf(context.Request, request) with { Entrance = table.Entrance };
         if (choice.Route is not { } route)
         {
             if (choice.Answer is { Code: 404 }) _answers.Count(null, call, 404, CallFailure.NoRoute);

@@ -145,6 +145,7 @@ internal sealed class ServiceKeeper(NetworkView view, IReadOnlyList<IServiceProx
         bool isBalancer = view.OwnNode?.Metadata.Labels.ContainsKey(NodeOutline.NoBalancingLabel) == false;
         var reach = new EndpointReach(options.Node, view.ReachableNodes) { IsBalancer = isBalancer, DeadNodes = view.DeadNodes };
         ServiceTable table = ServiceTable.Build(services, slices, reach, own, family);
+        if (pods is not null) table = new Ingresses.CallerRules(options.Node, view.ReachableNodes, family).AddTo(table, view.IngressState);
         return Ingresses.AddressRules.AddTo(table, view.OwnNode, options.Address);
     }
 }

@@ -41,15 +41,15 @@ internal static class Leftovers
             }
             foreach (string label in new[] { names.GatewayLabel, names.BalancerLabel, names.IngressLabel, names.TrialLabel })
             {
-                foreach ((IPAddress address, _, _) in RouteRequests.ListAddresses(kernel, label, family).Where(a => a.IsOurs))
+                foreach ((IPAddress address, _, int link) in RouteRequests.ListAddresses(kernel, label, family).Where(a => a.IsOurs))
                 {
-                    KernelPass.Delete(kernel, RouteRequests.RemoveAddress(KernelPass.Loopback, address));
+                    KernelPass.Delete(kernel, RouteRequests.RemoveAddress(link, address));
                     links.Free(address);
                 }
             }
         }
         new TunnelDevice(names.WireGuard, new Repairs()).Remove(kernel);
-        new TunnelRoutes(names, new Repairs()).Remove(kernel);
+        new TunnelRoutes(names, new Repairs()).Remove(new NetlinkRouting(kernel, names));
         // All drones of a cluster on this machine share the tunnel.
         if (LinkRequests.IndexOf(kernel, names.Tunnel) is { } tunnel
             && !Families.Any(family => RouteRequests.List(kernel, null, family).Any(route => route.Link == tunnel)))

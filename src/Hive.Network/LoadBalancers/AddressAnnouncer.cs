@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
+using System.Globalization;
 using System.Net;
-using System.Net.NetworkInformation;
 using Hive.Network.Kernel;
+using Hive.Network.Segment;
 using Hive.Platform;
 using Hive.Platform.Netlink;
-using Microsoft.Win32.SafeHandles;
 
 namespace Hive.Network.LoadBalancers;
 
@@ -16,8 +16,6 @@ namespace Hive.Network.LoadBalancers;
 /// </summary>
 internal sealed class AddressAnnouncer(NodeNames names, IPAddress node, Repairs? repairs = null) : IDisposable
 {
-    private const int LoopbackIndex = 1;
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromMilliseconds(300);
     private readonly NetlinkSocket _kernel = NetlinkSocket.Open();
     private readonly Lock _gate = new();
     private readonly AnnouncementRhythm _rhythm = new(firstTurns: 5, turnsBetween: 5);
@@ -30,12 +28,24 @@ internal sealed class AddressAnnouncer(NodeNames names, IPAddress node, Repairs?
     /// <summary>If set, the kernel removes an address this long after the last <see cref="Apply"/>.</summary>
     public uint? LeaseSeconds { get; set; }
 
+    /// <summary>The addresses that are held, but not announced.</summary>
+    public ImmutableArray<IPAddress> Silent { get; set; } = [];
+
+    /// <summary>The addresses of this announcer that the kernel has, also from an earlier process.</summary>
+    public IPAddress[] Present
+    {
+        get
+        {
+            lock (_gate) return [.. ListOwn().Select(own => own.Address)];
+        }
+    }
+
     /// <summary>True if the address lies on a segment of this machine, and no other program has given it to the machine.</summary>
     public bool CanAnswerFor(IPAddress address)
     {
         lock (_gate)
         {
-            if (RouteRequests.ListAddresses(_kernel, Label).Any(one => one.IsOurs && one.Address.Equals(address))) return true;
+            if (ListOwn().Any(own => own.Address.Equals(address))) return true;
             return RouteRequests.Find(_kernel, address) is { IsLocal: false, IsOnSegment: true };
         }
     }
@@ -80,39 +90,25 @@ internal sealed class AddressAnnouncer(NodeNames names, IPAddress node, Repairs?
         }
     }
 
-    /// <summary>
-    /// Returns the addresses for which no other machine answers ARP. A holder that is only cut off from
-    /// this node by a firewall or a route still answers, and must keep its address.
-    /// </summary>
-    /// <exception cref="NetlinkException">The question cannot be sent.</exception>
-    public async Task<IPAddress[]> FindUnansweredAsync(IPAddress[] addresses, TimeProvider clock, CancellationToken cancellation)
-    {
-        if (addresses.Length == 0) return [];
-        var questions = SegmentsOf([.. addresses]).Where(one => one.Card.OperationalStatus != OperationalStatus.Down).ToArray();
-        using SafeFileHandle socket = ArpAnnouncement.Open();
-        foreach ((NetworkInterface card, IPAddress address) in questions)
-        {
-            ArpAnnouncement.Probe(socket, IndexOf(card), card.GetPhysicalAddress(), address);
-        }
-        await Task.Delay(AnswerTimeout, clock, cancellation);
-        // This machine answers itself if it has two interfaces on the segment.
-        HashSet<PhysicalAddress> own = [.. NetworkInterface.GetAllNetworkInterfaces().Select(card => card.GetPhysicalAddress())];
-        var answers = ArpAnnouncement.ReadSenders(socket).Where(sender => !own.Contains(sender.Hardware));
-        return [.. questions.Select(one => one.Address).Except(answers.Select(sender => sender.Address))];
-    }
+    public void Dispose() => _kernel.Dispose();
+
+    private (IPAddress Address, bool IsOurs, int Link)[] ListOwn() => [.. RouteRequests.ListAddresses(_kernel, Label).Where(a => a.IsOurs)];
 
     private string? Write(ImmutableArray<IPAddress> wanted, bool isRepair)
     {
         try
         {
-            IPAddress[] present = [.. RouteRequests.ListAddresses(_kernel, Label).Where(a => a.IsOurs)
-                .Select(a => a.Address)];
-            foreach (IPAddress gone in present.Except(wanted)) _kernel.Send(RouteRequests.RemoveAddress(LoopbackIndex, gone));
-            foreach (IPAddress taken in LeaseSeconds is null ? wanted.Except(present) : wanted)
+            Dictionary<IPAddress, Attachment?> homes = wanted.Distinct().ToDictionary(address => address, new Homes(_kernel, node).Find);
+            HashSet<IPAddress> present = [];
+            foreach ((IPAddress address, _, int link) in ListOwn())
             {
-                _kernel.Send(LeaseSeconds is { } seconds
-                    ? RouteRequests.LeaseAddress(LoopbackIndex, taken, seconds, Label)
-                    : RouteRequests.AddAddress(LoopbackIndex, taken, Label));
+                bool stays = homes.TryGetValue(address, out Attachment? home) && link == (home?.Link ?? KernelPass.Loopback);
+                if (stays) present.Add(address);
+                else KernelPass.Delete(_kernel, RouteRequests.RemoveAddress(link, address));
+            }
+            foreach ((IPAddress taken, Attachment? home) in homes.Where(one => LeaseSeconds is not null || !present.Contains(one.Key)))
+            {
+                _kernel.Send(RouteRequests.AddAddress(home?.Link ?? KernelPass.Loopback, taken, Label, home?.PrefixLength, LeaseSeconds));
                 if (present.Contains(taken)) continue;
                 _rhythm.Restart();
                 Tell([taken]);
@@ -126,39 +122,41 @@ internal sealed class AddressAnnouncer(NodeNames names, IPAddress node, Repairs?
         }
     }
 
-    public void Dispose() => _kernel.Dispose();
-
     /// <summary>
     /// Announces each address on the segment of the node's own address and on each segment to which
     /// the address belongs.
     /// </summary>
-    private void Tell(ImmutableArray<IPAddress> addresses)
+    private void Tell(IEnumerable<IPAddress> addresses)
     {
-        foreach ((NetworkInterface card, IPAddress address) in SegmentsOf(addresses))
+        var interfaces = new Interfaces();
+        foreach (Attachment card in addresses.Except(Silent).SelectMany(address => interfaces.Of(address, node)))
         {
-            ArpAnnouncement.Send(IndexOf(card), card.GetPhysicalAddress(), address);
+            ArpAnnouncement.Send(card.Link, card.Hardware, card.Address);
         }
     }
 
-    private static int IndexOf(NetworkInterface card) => card.GetIPProperties().GetIPv4Properties().Index;
-
-    private IEnumerable<(NetworkInterface Card, IPAddress Address)> SegmentsOf(ImmutableArray<IPAddress> addresses)
+    /// <summary>With <c>arp_ignore</c>, the kernel answers only for the addresses of the interface that was asked.</summary>
+    private sealed class Homes(NetlinkSocket kernel, IPAddress node)
     {
-        foreach (NetworkInterface card in NetworkInterface.GetAllNetworkInterfaces())
+        private const ushort ArpIgnore = 19;
+        private const string OfAll = "/proc/sys/net/ipv4/conf/all/arp_ignore";
+
+        /// <summary>The interfaces that ignore the addresses of loopback.</summary>
+        private HashSet<int> Strict => field ??= FindStrict();
+
+        private Interfaces All => field ??= new();
+
+        /// <summary>Returns the interface that must have the address. Null stands for loopback.</summary>
+        public Attachment? Find(IPAddress address) => Strict.Count == 0
+            ? null
+            : All.Of(address, node).Where(card => Strict.Contains(card.Link)).MaxBy(card => card.PrefixLength ?? 0);
+
+        private HashSet<int> FindStrict()
         {
-            UnicastIPAddressInformation[] own = [.. card.GetIPProperties().UnicastAddresses.Where(
-                a => a.Address.AddressFamily == System.Net.Sockets.AddressFamily.InterNetwork && !IPAddress.IsLoopback(a.Address))];
-            if (card.GetPhysicalAddress().GetAddressBytes().Length != 6) continue;
-            foreach (IPAddress address in addresses.Where(address => own.Any(a => a.Address.Equals(node) || IsOnSegment(a, address))))
-            {
-                yield return (card, address);
-            }
+            int ofAll = int.Parse(SystemFile.ReadText(OfAll), CultureInfo.InvariantCulture);
+            IEnumerable<KernelLink> strict = LinkRequests.List(kernel)
+                .Where(link => Math.Max(ofAll, link.Options.ElementAtOrDefault(ArpIgnore - 1)) is 1 or 2);
+            return [.. strict.Select(link => link.Index)];
         }
-    }
-
-    private static bool IsOnSegment(UnicastIPAddressInformation own, IPAddress address)
-    {
-        byte[] mask = own.IPv4Mask.GetAddressBytes(), here = own.Address.GetAddressBytes(), there = address.GetAddressBytes();
-        return own.PrefixLength < 32 && Enumerable.Range(0, mask.Length).All(i => (here[i] & mask[i]) == (there[i] & mask[i]));
     }
 }

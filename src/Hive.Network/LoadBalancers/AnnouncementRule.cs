@@ -21,14 +21,18 @@ public static class AnnouncementRule
 
     /// <summary>The addresses for which a node answers, in the order of the Services.</summary>
     public static ImmutableArray<IPAddress> Of(
-        string self, IEnumerable<Service> services, IEnumerable<EndpointSlice> slices, IEnumerable<Node> nodes)
+        string self, IEnumerable<Service> services, IEnumerable<EndpointSlice> slices, IEnumerable<Node> nodes) =>
+        [.. Assign(services, slices, nodes).Where(one => one.Node == self).Select(one => one.Address).Distinct()];
+
+    private static List<(IPAddress Address, string Node)> Assign(
+        IEnumerable<Service> services, IEnumerable<EndpointSlice> slices, IEnumerable<Node> nodes)
     {
         Service[] balanced = [.. services.Where(IsAnnounced)];
         if (balanced.Length == 0) return [];
         string[] ready = [.. Candidates(nodes)];
         HashSet<IPAddress> ofNodes = [.. nodes.SelectMany(Routes.NodeRange.AddressesOf)];
         ILookup<string, EndpointSlice> byService = slices.ToLookup(ServiceKeys.Of, StringComparer.Ordinal);
-        var own = ImmutableArray.CreateBuilder<IPAddress>();
+        List<(IPAddress, string)> assigned = [];
         foreach (Service service in balanced)
         {
             IEnumerable<string> candidates = ready;
@@ -42,14 +46,25 @@ public static class AnnouncementRule
             foreach (LoadBalancerIngress entry in EntriesOf(service))
             {
                 if (!IPAddress.TryParse(entry.Ip, out IPAddress? address) || address.AddressFamily != AddressFamily.InterNetwork
-                    || own.Contains(address) || ofNodes.Contains(address))
+                    || ofNodes.Contains(address))
                 {
                     continue;
                 }
-                if (candidates.MaxBy(node => Rank(entry.Ip, node)) == self) own.Add(address);
+                if (candidates.MaxBy(node => Rank(entry.Ip, node)) is { } holder) assigned.Add((address, holder));
             }
         }
-        return own.ToImmutable();
+        return assigned;
+    }
+
+    /// <summary>The addresses for which a node answers, and those for which it would answer next.</summary>
+    public static IEnumerable<IPAddress> WatchedBy(
+        string self, IEnumerable<Service> services, IEnumerable<EndpointSlice> slices, IEnumerable<Node> nodes)
+    {
+        if (!services.Any(IsAnnounced)) return [];
+        string[] ready = [.. Candidates(nodes)];
+        bool IsAmongFirst(IPAddress address) => ready.OrderByDescending(node => Rank($"{address}", node)).Take(2).Contains(self);
+
+        return Assign(services, slices, nodes).Where(one => one.Node == self || IsAmongFirst(one.Address)).Select(one => one.Address);
     }
 
     /// <summary>The addresses for which any node may answer.</summary>

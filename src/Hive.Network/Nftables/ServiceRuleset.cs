@@ -13,7 +13,8 @@ namespace Hive.Network.Nftables;
 public static class ServiceRuleset
 {
     private const string ByAddress = "addresses", ByNodePort = "node-ports", Refused = "refused", RefusedNodePorts = "refused-node-ports",
-        ToItself = "to-itself", Balancers = "balancers", ByWholeAddress = "whole-addresses", RefusedWhole = "refused-whole-addresses";
+        ToItself = "to-itself", Balancers = "balancers", ByWholeAddress = "whole-addresses", RefusedWhole = "refused-whole-addresses",
+        PodDetours = "pod-detours", ClosedToPods = "closed-to-pods";
 
     /// <summary>Up to this many backends are chosen by rules. More get a map, whose creation costs more with each other one.</summary>
     public const int LongestCascade = 8;
@@ -27,6 +28,8 @@ public static class ServiceRuleset
               map {{ByAddress}} { type {{family.Type}} . inet_proto . inet_service : verdict; }
               map {{ByNodePort}} { type inet_proto . inet_service : verdict; }
               map {{ByWholeAddress}} { type {{family.Type}} : verdict; }
+              map {{PodDetours}} { type {{family.Type}} . inet_service : {{family.Type}} . inet_service; }
+              set {{ClosedToPods}} { type {{family.Type}}; }
               set {{RefusedWhole}} { type {{family.Type}}; }
               set {{Refused}} { type {{family.Type}} . inet_proto . inet_service; }
               set {{RefusedNodePorts}} { type inet_proto . inet_service; }
@@ -54,9 +57,11 @@ public static class ServiceRuleset
                 iifname != "{{pods}}" ct mark set ct mark or {{ServiceMark.Outside}}
                 jump route
                 iifname != "{{pods}}" ct mark set ct mark and {{ServiceMark.Others}}
+                iifname "{{pods}}" meta l4proto tcp dnat {{ip}} to {{ip}} daddr . tcp dport map @{{PodDetours}}
               }
               chain output {
                 type nat hook output priority -100; policy accept;
+                meta mark {{ServiceMark.AsVisitor}} return
                 jump route
               }
               chain postrouting {
@@ -76,6 +81,7 @@ public static class ServiceRuleset
               }
               chain filter-forward {
                 type filter hook forward priority filter; policy accept;
+                iifname "{{pods}}" {{ip}} daddr @{{ClosedToPods}} ct direction original meta l4proto tcp reject with tcp reset
                 jump refuse
               }
               chain filter-output {
@@ -96,6 +102,11 @@ public static class ServiceRuleset
         {
             contents.Claim(Balancers, $"{address}");
         }
+        foreach ((IPEndPoint from, IPEndPoint to) in table.PodDetours)
+        {
+            contents.Claim(PodDetours, $"{from.Address} . {from.Port}", $"{to.Address} . {to.Port}");
+        }
+        foreach (IPAddress address in table.ClosedToPods) contents.Claim(ClosedToPods, $"{address}");
         return contents;
     }
 
@@ -125,9 +136,10 @@ public static class ServiceRuleset
             outside = $"outside/{transport}/{rule.Name}";
             contents.Chains[outside] = [$"ct mark and {ServiceMark.Outside} == 0 goto {anywhere}", $"goto {here}"];
         }
+        string inside = rule.InternalLocal ? here : rule.IsLocalForAllOutsiders ? outside : anywhere;
         foreach (IPAddress address in rule.ClusterAddresses)
         {
-            contents.Claim(ByAddress, $"{address} . {transport} . {rule.Port}", "goto " + (rule.InternalLocal ? here : anywhere));
+            contents.Claim(ByAddress, $"{address} . {transport} . {rule.Port}", "goto " + inside);
         }
         foreach (IPAddress address in rule.ExternalAddresses)
         {

@@ -22,8 +22,10 @@ public static class PolicyRuleset
     /// The table without any policy. Its chains run after those of Services, so that a call to a
     /// Service without backends is still refused at once.
     /// </summary>
-    public static string Skeleton(NodeNames names, int dnsPort, NftFamily? family = null)
+    /// <param name="proxyPorts">The ports of the Ingress. A pod reaches it on its own node, so it may on each other node.</param>
+    public static string Skeleton(NodeNames names, int dnsPort, NftFamily? family = null, Ingresses.IngressPorts? proxyPorts = null)
     {
+        string ofProxy = string.Join(", ", new[] { proxyPorts?.Http ?? 0, proxyPorts?.Https ?? 0 }.Distinct());
         string table = names.Table("policies"), pods = names.PodLinks + "*";
         family ??= NftFamily.IPv4;
         string ip = family.Table;
@@ -43,6 +45,7 @@ public static class PolicyRuleset
                 ct direction reply accept
                 ct state related accept
                 {{ip}} daddr @{{DnsServers}} meta l4proto { tcp, udp } th dport {{dnsPort}} goto ask-dns
+                ct status dnat {{ip}} daddr @{{DnsServers}} tcp dport { {{ofProxy}} } accept
                 {{ip}} saddr vmap @{{Egress}}
               }
               chain to-pods {

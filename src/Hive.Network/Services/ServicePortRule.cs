@@ -48,6 +48,9 @@ public sealed record ServicePortRule
     /// <summary>True if <see cref="BalancerAddresses"/> are this node's own.</summary>
     public bool IsOnNode { get; init; }
 
+    /// <summary>True if other nodes may serve <see cref="Port"/> at their own addresses, whether or not this one does.</summary>
+    public bool IsBalancedByNodes { get; init; }
+
     /// <summary>How long a client stays with the same backend. Zero: no affinity.</summary>
     public TimeSpan Affinity { get; init; }
 
@@ -59,6 +62,9 @@ public sealed record ServicePortRule
     /// address.
     /// </summary>
     public bool ExternalLocal { get; init; }
+
+    /// <summary>True if <see cref="ExternalLocal"/> also holds for calls that arrive from outside for a cluster address.</summary>
+    public bool IsLocalForAllOutsiders { get; init; }
 
     /// <summary>
     /// All backends, sorted by address. If there is none, calls are refused at once instead of

@@ -19,6 +19,12 @@ public sealed record ServiceTable(ImmutableArray<ServicePortRule> Rules)
     /// <summary>Addresses of load balancers that belong to nodes. Other ports there stay open.</summary>
     public ImmutableArray<IPAddress> NodeAddresses { get; init; } = [];
 
+    /// <summary>Where the TCP connections of this node's pods go, if no rule has taken them.</summary>
+    public ImmutableArray<(IPEndPoint From, IPEndPoint To)> PodDetours { get; init; } = [];
+
+    /// <summary>Addresses that this node's pods reach only if a rule takes their calls.</summary>
+    public ImmutableArray<IPAddress> ClosedToPods { get; init; } = [];
+
     private static readonly TimeSpan UsualAffinity = TimeSpan.FromHours(3);
 
     /// <summary>
@@ -65,6 +71,7 @@ public sealed record ServiceTable(ImmutableArray<ServicePortRule> Rules)
                     if (rule.InternalLocal) usable = usable.RemoveAll(backend => !backend.IsLocal);
                     rule = rule with { BackendsOfOtherPorts = [.. LastingAddress.ShareOf(service, usable)] };
                 }
+                if (NodeBalancing.IsOn(service)) rule = rule with { IsBalancedByNodes = true };
                 if (onNodes.Contains(port))
                 {
                     // The kernel cannot forward from loopback. The proxy in this process serves that address.

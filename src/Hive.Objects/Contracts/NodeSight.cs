@@ -30,6 +30,9 @@ public sealed record NodeSight(
     /// <summary>The objects whose network rules this node lacks.</summary>
     public IReadOnlyList<RefusedRule> Refused { get; init; } = [];
 
+    /// <summary>The addresses of the proxy and of load balancers that not exactly one node serves.</summary>
+    public IReadOnlyList<AddressSight> Addresses { get; init; } = [];
+
     public TimeSpan RepeatAfter() =>
         Routes.Count + Flaws.Count + Manifests.Count > 0 || Pods.Any(pod => pod.Closed.Count > 0) ? RepeatTroubled : RepeatQuiet;
 
@@ -58,6 +61,7 @@ public sealed record NodeSight(
             new RefusedRule(new(Cut(one.Owner.Kind), Cut(one.Owner.Namespace), Cut(one.Owner.Name)), one.Reason, Cut(one.Text)))],
         TakenPorts = [.. (TakenPorts ?? []).Take(MostPods).Select(Cut)],
         Denied = [.. Share(Denied, one => one.Namespace, MostItems).Select(one => new DeniedService(Cut(one.Namespace), Cut(one.Name)))],
+        Addresses = [.. Share(Addresses, _ => "", MostItems).Select(one => new AddressSight(Cut(one.Address), one.Fault, Cut(one.Text)))],
         Tunnels = [.. (Tunnels ?? []).Take(MostTunnels).Select(Cut)],
     };
 
@@ -130,6 +134,12 @@ public sealed record PodPorts(
     /// <summary>Those of the closed ports on which the pod takes UDP.</summary>
     public IReadOnlyList<int> Udp { get; init; } = [];
 }
+
+/// <summary>The numbers are sent, so new kinds go last.</summary>
+public enum AddressFault { NoHolder, SeveralHolders, Stranger }
+
+/// <param name="Text">Names the machines that answer, or says why a call fails.</param>
+public sealed record AddressSight(string Address, AddressFault Fault, string Text);
 
 public sealed record DeniedService(string Namespace, string Name);
 

@@ -70,7 +70,7 @@ public sealed class GatewayListener
 
     private static bool IsHttpRoute(SpecReader kind) => kind.Text("group") is null or GatewayApi.Group && kind.Text("kind") == "HTTPRoute";
 
-    private static LabelQuery? QueryOf(SpecReader selector)
+    internal static LabelQuery? QueryOf(SpecReader selector)
     {
         if (selector.Node is null) return null;
         LabelSelector? read = HiveJson.Read<LabelSelector>(HiveJson.WriteNode(selector.Node)).Value;

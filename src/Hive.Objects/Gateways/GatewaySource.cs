@@ -12,7 +12,12 @@ public sealed class GatewaySource(
     private readonly Dictionary<string, Dictionary<string, ServedGateway>> _gateways = [];
     private readonly Dictionary<string, SpecReader[]> _grants = [];
 
-    internal IngressState State => state;
+    public IngressState State => state;
+
+    private HashSet<string> Tolerated => field ??= [.. state.Tolerated ?? []];
+
+    private ILookup<string, string> Policies => field ??=
+        state.Policies.Select(entry => entry.Split('=')).ToLookup(sides => sides[0], sides => sides[^1]);
 
     /// <summary>Reads from a store whose kinds are in a catalogue.</summary>
     public static GatewaySource Of(
@@ -25,9 +30,8 @@ public sealed class GatewaySource(
         kinds.Stored.FirstOrDefault(kind => kind.Group == GatewayApi.Group && kind.Plural == plural);
 
     /// <summary>The Gateways of Hive's classes.</summary>
-    public IEnumerable<ServedGateway> GatewaysIn(string space) => Scan(GatewayApi.Gateways, space)
-        .Where(gateway => state.GatewayClasses.Contains(SpecReader.Of(gateway).Text("gatewayClassName") ?? ""))
-        .Select(gateway => new ServedGateway(gateway, this));
+    public IEnumerable<ServedGateway> GatewaysIn(string space) =>
+        Scan(GatewayApi.Gateways, space).Select(ReadGateway).OfType<ServedGateway>();
 
     /// <summary>The HTTPRoutes that name such a Gateway. The oldest ones of a namespace get its share of paths.</summary>
     public IEnumerable<ServedRoute> RoutesIn(string space)
@@ -43,6 +47,21 @@ public sealed class GatewaySource(
             }
         }
     }
+
+    /// <summary>Reads a Gateway that need not be stored. Returns null if it belongs to another controller.</summary>
+    public ServedGateway? ReadGateway(CustomObject gateway) =>
+        state.GatewayClasses.Contains(SpecReader.Of(gateway).Text("gatewayClassName") ?? "") ? new ServedGateway(gateway, this) : null;
+
+    /// <summary>Reads an HTTPRoute that need not be stored. Returns null if it names no Gateway of Hive.</summary>
+    public ServedRoute? ReadRoute(CustomObject route) => ServedRoute.TryRead(route, this, new PathShare());
+
+    internal bool Tolerates(string mark) => state.Tolerated is null || Tolerated.Contains(mark);
+
+    /// <summary>Names the policy objects that ask for protection of a target.</summary>
+    internal IEnumerable<string> PoliciesOf(PolicyTarget target) => state.Policies.Count == 0
+        ? []
+        : Policies[target.Mark].Concat(Policies[PolicyTarget.AllOf(target.Namespace).Mark])
+            .Select(kind => $"the {kind} of the {target.Kind} {target.Name}");
 
     internal ServedGateway? FindGateway(string space, string name)
     {

@@ -5,11 +5,32 @@ namespace Hive.Objects;
 /// <param name="Problem">Why none of them serves it, or null.</param>
 public sealed record RouteParent(SpecReader Reference, IReadOnlyList<GatewayListener> Listeners, GatewayProblem? Problem)
 {
+    /// <summary>What the route, its backends and this Gateway ask for together.</summary>
+    public RouteProtection Protection { get; private init; } = RouteProtection.None;
+
+    /// <summary>See <see cref="IngressState.Tolerated"/>. Null if Hive gives all protection.</summary>
+    public string? ToleranceMark { get; private init; }
+
     /// <summary>Returns null if the reference names another kind.</summary>
     public static (string Namespace, string Name)? GatewayOf(SpecReader reference, string home)
     {
         bool isGateway = reference.Text("group") is null or GatewayApi.Group && reference.Text("kind") is null or "Gateway";
         return isGateway ? (reference.Text("namespace") ?? home, reference.Text("name") ?? "") : null;
+    }
+
+    /// <param name="own">What the route and its backends ask for.</param>
+    internal RouteParent Protected(CustomObject route, RouteProtection own, GatewaySource source)
+    {
+        if (Listeners is not [{ Gateway: var gateway }, ..]) return this;
+        var whole = new PolicyTarget("Gateway", gateway.Source.Namespace, gateway.Source.Name);
+        IEnumerable<PolicyTarget> targets = Listeners.Select(listener => whole with { Section = listener.Name }).Append(whole);
+        RouteProtection all = own.And(gateway.Protection).And(new RouteProtection { Unmet = [.. targets.SelectMany(source.PoliciesOf)] });
+        if (all.Unmet.IsEmpty) return all.HasRanges ? this with { Protection = all } : this;
+
+        string mark = GatewayApi.MarkOf(route, [gateway.Source.Metadata.Uid, .. all.Unmet]);
+        bool couldBeServedBefore = gateway is { Address.Length: 0, Problem: null };
+        if (!couldBeServedBefore) return this with { Protection = all };
+        return this with { Protection = all with { IsTolerated = source.Tolerates(mark) }, ToleranceMark = mark };
     }
 
     /// <summary>Returns null if the parent is missing, or belongs to another controller.</summary>

@@ -1,17 +1,48 @@
+using System.Text.Json.Nodes;
+
 namespace Hive.Objects;
 
 /// <summary>A Gateway of one of Hive's classes.</summary>
 public sealed class ServedGateway
 {
+    public const string HowToKeepPrivate = "Give a private Gateway its own address in spec.addresses, or a source range";
+
     internal ServedGateway(CustomObject gateway, GatewaySource source)
     {
         var spec = SpecReader.Of(gateway);
+        StringMap annotations = AnnotationsOf(gateway);
+        var named = GatewayAddress.Of(spec, annotations);
         Source = gateway;
-        Problem = ProblemOf(spec, source.State.Address);
+        Protection = RouteProtection.Of(annotations, $"the Gateway {gateway.Name}");
+        NamesSharedAddress = named.Address.Length > 0 && named.Address == source.State.Address;
+
+        // Version 0.3.0 has refused the fields that name an address, but has ignored the Gateway's own annotations.
+        bool isOnlyAnnotated = spec.FindUnknown("gatewayClassName", "listeners") is null;
+        bool asksForAddress = named.Problem is not null || (named.Address.Length > 0 && !NamesSharedAddress);
+        if (isOnlyAnnotated && asksForAddress) ToleranceMark = GatewayApi.MarkOf(gateway, named.Address);
+        IsTolerated = ToleranceMark is not null && source.Tolerates(ToleranceMark);
+
+        Address = asksForAddress && !IsTolerated ? named.Address : "";
+        Problem = ProblemOf(spec) ?? (IsTolerated ? null : named.Problem);
         Listeners = [.. spec.Items("listeners").Select(listener => new GatewayListener(this, listener, source))];
     }
 
     public CustomObject Source { get; }
+
+    /// <summary>The only address at which it is served. Empty if it shares the addresses of the Ingresses.</summary>
+    public string Address { get; }
+
+    /// <summary>True if its owner has asked for the setting <see cref="SettingTable.IngressAddress"/>.</summary>
+    public bool NamesSharedAddress { get; }
+
+    /// <summary>True if it names an address of its own, and stays on the shared ones until its next change.</summary>
+    public bool IsTolerated { get; }
+
+    /// <summary>See <see cref="IngressState.Tolerated"/>. Null if version 0.3.0 would treat it as this one does.</summary>
+    public string? ToleranceMark { get; }
+
+    /// <summary>It holds for all routes of this Gateway.</summary>
+    public RouteProtection Protection { get; }
 
     /// <summary>Why none of its listeners is served. Null if the listeners decide.</summary>
     public GatewayProblem? Problem { get; }
@@ -22,19 +53,43 @@ public sealed class ServedGateway
     public bool Needs(string space, string secret) =>
         Listeners.Any(listener => listener.IsServed && listener.Certificate == (space, secret));
 
-    private static GatewayProblem? ProblemOf(SpecReader spec, string address)
+    /// <summary>
+    /// Says what this Gateway opens by sharing its addresses with another one. Returns null if that is
+    /// meant or harmless.
+    /// </summary>
+    public string? FindExposure(IEnumerable<ServedGateway> all)
+    {
+        bool IsNeighbour(ServedGateway other) => other.Problem is null && other.Address.Length == 0 && !IsSame(other);
+
+        bool isOpenByDefault = Problem is null && Address.Length == 0 && !NamesSharedAddress && Protection.Allowed.IsEmpty;
+        if (!isOpenByDefault || !all.Any(IsNeighbour)) return null;
+        return "it shares its addresses with another Gateway, so a caller that reaches one can ask for the hosts of both. "
+            + "Equal listeners are merged, and the older certificate or route wins";
+    }
+
+    private bool IsSame(ServedGateway other) => other.Source.Namespace == Source.Namespace && other.Source.Name == Source.Name;
+
+    /// <summary>Its own annotations, and those that other controllers give to its load balancer.</summary>
+    private static StringMap AnnotationsOf(CustomObject gateway)
+    {
+        StringMap annotations = gateway.Metadata.Annotations;
+        foreach ((string key, JsonNode? value) in SpecReader.Of(gateway)["infrastructure"]["annotations"].Node as JsonObject ?? [])
+        {
+            annotations = annotations.With(key, $"{value}");
+        }
+        return annotations;
+    }
+
+    private static GatewayProblem? ProblemOf(SpecReader spec)
     {
         if (spec["infrastructure"].Has("parametersRef"))
         {
-            return new("InvalidParameters", "Hive's Gateways have no parameters; remove infrastructure.parametersRef");
+            return new("InvalidParameters", "Hive's Gateways have no parameters. Before you remove infrastructure.parametersRef "
+                + "from a private Gateway, name its address in spec.addresses");
         }
-        if (spec.Items("addresses").Any(asked => asked.Text("value") is { Length: > 0 } value && value != address))
-        {
-            return new("UnsupportedAddress", "all Gateways share one address; remove addresses, or name the setting ingressAddress");
-        }
-        // Other controllers take a private address from the labels and annotations under infrastructure.
-        return spec.FindUnknown("gatewayClassName", "listeners", "addresses") is { } unknown
-            ? new("Invalid", $"Hive does not support spec.{unknown}; remove it")
-            : null;
+        string? unknown = spec.FindUnknown("gatewayClassName", "listeners", "addresses", "infrastructure");
+        return unknown is null
+            ? null
+            : new("Invalid", $"Hive does not support spec.{unknown}. Removing it serves the Gateway without what it asks for");
     }
 }

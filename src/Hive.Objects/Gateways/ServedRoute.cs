@@ -13,6 +13,18 @@ public sealed record ServedRoute(
     /// </summary>
     public IReadOnlyList<RouteHost> ClosedHosts { get; init; } = [];
 
+    /// <summary>Returns the part of the route that is served at an address. The empty one stands for the shared addresses.</summary>
+    public ServedRoute At(string address)
+    {
+        RouteHost Narrow(RouteHost host) => host with { Listeners = [.. host.Listeners.Where(one => one.Gateway.Address == address)] };
+        RouteHost[] Filter(IReadOnlyList<RouteHost> hosts) => [.. hosts.Select(Narrow).Where(host => host.Listeners.Count > 0)];
+
+        return this with { Hosts = Filter(Hosts), ClosedHosts = Filter(ClosedHosts) };
+    }
+
+    public RouteProtection ProtectionAt(GatewayListener listener) =>
+        Parents.First(parent => parent.Listeners.Contains(listener)).Protection;
+
     internal static ServedRoute? TryRead(CustomObject route, GatewaySource source, PathShare share)
     {
         var spec = SpecReader.Of(route);
@@ -27,6 +39,8 @@ public sealed record ServedRoute(
         {
             rules = [.. rules.Select(rule => rule with { Problem = GatewayProblem.Unsupported($"spec.{unknown}") })];
         }
+        RouteProtection own = ProtectionOf(route, rules, source);
+        parents = [.. parents.Select(parent => parent.Protected(route, own, source))];
         bool hasRefusedRule = rules.Any(rule => rule.Problem is not null);
         RouteHost[] closed = hasRefusedRule ? HostsOf(names, parents, listener => listener.IsClosed) : [];
         if (!share.TryTake(hosts.Length + closed.Length, rules))
@@ -36,6 +50,15 @@ public sealed record ServedRoute(
             rules = PathShare.Close(rules);
         }
         return new(route, parents, hosts, rules) { ClosedHosts = closed };
+    }
+
+    private static RouteProtection ProtectionOf(CustomObject route, HttpRule[] rules, GatewaySource source)
+    {
+        IEnumerable<PolicyTarget> targets = rules.SelectMany(rule => rule.Backends)
+            .Select(backend => new PolicyTarget("Service", backend.Namespace, backend.Service))
+            .Prepend(new PolicyTarget("HTTPRoute", route.Namespace, route.Name));
+        var ofPolicies = new RouteProtection { Unmet = [.. targets.SelectMany(source.PoliciesOf)] };
+        return RouteProtection.Of(route.Metadata.Annotations, "the route").And(ofPolicies);
     }
 
     private static RouteHost[] HostsOf(string[] names, RouteParent[] parents, Func<GatewayListener, bool> counts) =>

@@ -53,7 +53,7 @@ public static class IngressAnnotations
         return options with { Refusals = [.. reader.Refusals], Ignored = [.. reader.Ignored] };
     }
 
-    private static ImmutableArray<IPNetwork> Allowed(AnnotationReader reader)
+    internal static ImmutableArray<IPNetwork> Allowed(AnnotationReader reader)
     {
         var older = reader.Ranges("whitelist-source-range");
         return reader.Ranges("allowlist-source-range") is { IsEmpty: false } ranges ? ranges : older;

@@ -11,6 +11,11 @@ public sealed record IngressState
     private const string IngressClassesKey = "hive.io/ingress-classes", GatewayClassesKey = "hive.io/gateway-classes";
     private const string ResourcesKey = "hive.io/gateway-resources";
     private const string AddressKey = "hive.io/address", HoldersKey = "hive.io/address-holders", FormerKey = "hive.io/former-holder";
+    private const string GatewayAddressesKey = "hive.io/gateway-addresses", PoliciesKey = "hive.io/route-policies";
+    private const string ToleratedKey = "hive.io/tolerated-routes", NoneTolerated = "none";
+
+    /// <summary>The annotation with <see cref="LeftAddresses"/>. An administrator removes it when the original is gone.</summary>
+    public const string LeftKey = "hive.io/addresses-of-original";
 
     public static IngressState None { get; } = new();
 
@@ -31,6 +36,28 @@ public sealed record IngressState
     /// <summary>The previous holder, while it may still have connections. Empty otherwise.</summary>
     public string FormerHolder { get; init; } = "";
 
+    /// <summary>The addresses of private Gateways. An address that belongs to a machine or a Service is left out.</summary>
+    public IReadOnlyList<MovingAddress> GatewayAddresses { get; init; } = [];
+
+    /// <summary>The addresses of private Gateways that a restored copy leaves to its running original.</summary>
+    public IReadOnlyList<string> LeftAddresses { get; init; } = [];
+
+    /// <summary>The one address, if it is set, and those of private Gateways.</summary>
+    public IEnumerable<MovingAddress> Addresses =>
+        Address.Length == 0 ? GatewayAddresses : GatewayAddresses.Prepend(new(Address, Holders, FormerHolder));
+
+    /// <summary>
+    /// The targets of policy objects that protect, each as <c>MARK=KIND</c>. Drones may not read those
+    /// objects. See <see cref="PolicyTarget.Mark"/>.
+    /// </summary>
+    public IReadOnlyList<string> Policies { get; init; } = [];
+
+    /// <summary>
+    /// Marks of the routes and Gateways that version 0.3.0 has served without what they ask for. A mark
+    /// changes with its object. Null until a leader of a later version has written the list; all are tolerated then.
+    /// </summary>
+    public IReadOnlyList<string>? Tolerated { get; init; }
+
     public static bool IsItsService(Service service) => service is { Name: ServiceName, Namespace: Namespace };
 
     public static IngressState Of(Service? service)
@@ -47,6 +74,10 @@ public sealed record IngressState
             Address = Text(AddressKey),
             Holders = List(HoldersKey),
             FormerHolder = Text(FormerKey),
+            GatewayAddresses = [.. List(GatewayAddressesKey).Select(MovingAddress.Read).OfType<MovingAddress>()],
+            LeftAddresses = List(LeftKey),
+            Policies = List(PoliciesKey),
+            Tolerated = Text(ToleratedKey).Length == 0 ? null : [.. List(ToleratedKey).Except([NoneTolerated])],
         };
     }
 
@@ -56,6 +87,8 @@ public sealed record IngressState
         [
             (IngressClassesKey, IngressClasses), (GatewayClassesKey, GatewayClasses), (ResourcesKey, GatewayResources),
             (AddressKey, [Address]), (HoldersKey, Holders), (FormerKey, [FormerHolder]),
+            (GatewayAddressesKey, GatewayAddresses.Select(one => one.ToString())), (LeftKey, LeftAddresses), (PoliciesKey, Policies),
+            (ToleratedKey, Tolerated?.DefaultIfEmpty(NoneTolerated) ?? []),
         ];
         foreach ((string key, IEnumerable<string> values) in entries)
         {
@@ -64,6 +97,14 @@ public sealed record IngressState
         }
         return annotations;
     }
+
+    /// <summary>True if a <see cref="GatewaySource"/> reads the same objects alike under both states.</summary>
+    public bool ReadsGatewaysLike(IngressState other) =>
+        Address == other.Address
+        && GatewayClasses.SequenceEqual(other.GatewayClasses)
+        && GatewayAddresses.Select(one => one.Address).SequenceEqual(other.GatewayAddresses.Select(one => one.Address))
+        && Policies.SequenceEqual(other.Policies)
+        && (Tolerated is null ? other.Tolerated is null : other.Tolerated?.SequenceEqual(Tolerated) == true);
 
     /// <summary>Gives an Ingress of <see cref="IngressClasses"/> the class that <see cref="HiveIngress.Serves"/> knows.</summary>
     public Ingress Resolve(Ingress ingress)

@@ -10,16 +10,31 @@ public sealed record NodeProxy(int HttpPort, int HttpsPort, string Address)
 {
     public const string Annotation = "hive.io/ingress-proxy";
 
+    private const string Stopping = "stopping";
+
+    /// <summary>The addresses of private Gateways for which the node can answer, separated by spaces.</summary>
+    public string GatewayAddresses { get; init; } = "";
+
+    /// <summary>True from an orderly stop of the drone until its next start.</summary>
+    public bool IsStopping { get; init; }
+
+    /// <summary>All addresses for which the node can answer.</summary>
+    public string[] Holdable => $"{Address} {GatewayAddresses}".Split(' ', StringSplitOptions.RemoveEmptyEntries);
+
     /// <summary>Returns null if the node has no open port, or has a drone of an earlier release.</summary>
     public static NodeProxy? Of(Node node)
     {
         // A drone that went back to an earlier release leaves the annotation behind.
         if (!HiveIngress.HasOpenPort(node) || DroneReleases.IsBeforeVersion03(node)) return null;
-        if (node.Metadata.Annotations.Get(Annotation)?.Split(',') is not [var http, var https, var address, ..]) return null;
+        if (node.Metadata.Annotations.Get(Annotation)?.Split(',') is not [var http, var https, var address, .. var later]) return null;
 
         string[] open = node.Metadata.Annotations.Get(HiveIngress.PortsAnnotation)!.Split(',');
         int PortOf(string text) => open.Contains(text) && ushort.TryParse(text, CultureInfo.InvariantCulture, out ushort port) ? port : 0;
-        return new(PortOf(http), PortOf(https), address);
+        return new(PortOf(http), PortOf(https), address)
+        {
+            GatewayAddresses = later.FirstOrDefault(""),
+            IsStopping = later is [_, Stopping, ..],
+        };
     }
 
     /// <summary>The ports of the Ingress's Service that this node serves, each with the node's own port.</summary>
@@ -30,5 +45,9 @@ public sealed record NodeProxy(int HttpPort, int HttpsPort, string Address)
     }
 
     /// <summary>The value of the annotation.</summary>
-    public override string ToString() => FormattableString.Invariant($"{HttpPort},{HttpsPort},{Address}");
+    public override string ToString()
+    {
+        string later = $",{GatewayAddresses},{(IsStopping ? Stopping : "")}".TrimEnd(',');
+        return FormattableString.Invariant($"{HttpPort},{HttpsPort},{Address}{later}");
+    }
 }

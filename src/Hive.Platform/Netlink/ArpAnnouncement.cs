@@ -33,11 +33,14 @@ internal static partial class ArpAnnouncement
     }
 
     /// <summary>Asks which machine has an address. The request has no sender's address, so it changes no table.</summary>
-    public static void Probe(SafeFileHandle socket, int link, PhysicalAddress hardware, IPAddress address)
+    /// <param name="to">Null asks all machines of the segment.</param>
+    public static void Probe(SafeFileHandle socket, int link, PhysicalAddress hardware, IPAddress address, PhysicalAddress? to = null)
     {
         byte[] packet = Packet(hardware, address);
         packet.AsSpan(14, AddressBytes).Clear();
-        if (SendTo(socket, packet, 28, 0, Broadcast(link), 20) < 0) throw Failure("sendto");
+        byte[] receiver = Broadcast(link);
+        to?.GetAddressBytes().CopyTo(receiver, 12);
+        if (SendTo(socket, packet, 28, 0, receiver, 20) < 0) throw Failure("sendto");
     }
 
     /// <summary>Returns the senders of the packets that have arrived. Does not wait.</summary>

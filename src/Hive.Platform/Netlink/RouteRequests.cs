@@ -49,23 +49,26 @@ internal static class RouteRequests
     private const byte WholeEntry = 0x20;
 
     /// <summary>Adds an address to an interface.</summary>
-    public static NetlinkMessage AddAddress(int link, IPAddress address, string? label = null)
+    /// <param name="prefixLength">Null for a network of this address alone.</param>
+    /// <param name="leaseSeconds">If set, the kernel removes the address after this time, unless it is added again.</param>
+    public static NetlinkMessage AddAddress(
+        int link, IPAddress address, string? label = null, int? prefixLength = null, uint? leaseSeconds = null)
     {
-        NetlinkMessage message = AddressMessage(NewAddress, NewFlags.CreateOrReplace, link, address);
+        NetlinkMessage message = AddressMessage(NewAddress, NewFlags.CreateOrReplace, link, address, prefixLength).Add(Address, address);
+        if (leaseSeconds is { } seconds) message = message.Add(Lifetimes, MemoryMarshal.AsBytes<uint>([seconds, seconds, 0, 0]));
         if (label is null) return message;
         return address.AddressFamily == AddressFamily.InterNetwork
             ? message.Add(Label, label)
             : message.Add(AddressPriority, PriorityOf(label));
     }
 
-    public static NetlinkMessage RemoveAddress(int link, IPAddress address) => AddressMessage(DeleteAddress, NewFlags.None, link, address);
+    /// <summary>Removes an address of IPv4 whatever its prefix length is.</summary>
+    public static NetlinkMessage RemoveAddress(int link, IPAddress address) =>
+        AddressMessage(DeleteAddress, NewFlags.None, link, address, prefixLength: null);
 
     /// <summary>Adds an address that the kernel removes after some seconds, unless it is added again.</summary>
-    public static NetlinkMessage LeaseAddress(int link, IPAddress address, uint seconds) => LeaseAddress(link, address, seconds, null);
-
-    /// <inheritdoc cref="LeaseAddress(int, IPAddress, uint)"/>
-    public static NetlinkMessage LeaseAddress(int link, IPAddress address, uint seconds, string? label) =>
-        AddAddress(link, address, label).Add(Lifetimes, MemoryMarshal.AsBytes<uint>([seconds, seconds, 0, 0]));
+    public static NetlinkMessage LeaseAddress(int link, IPAddress address, uint seconds) =>
+        AddAddress(link, address, leaseSeconds: seconds);
 
     public static NetlinkMessage Add(KernelRoute route, ushort flags) => RouteMessage(NewRoute, flags, route);
 
@@ -168,12 +171,12 @@ internal static class RouteRequests
 
     public static int Number(ReadOnlySpan<byte> value) => value.Length == 4 ? MemoryMarshal.Read<int>(value) : 0;
 
-    private static NetlinkMessage AddressMessage(ushort type, ushort flags, int link, IPAddress address)
+    private static NetlinkMessage AddressMessage(ushort type, ushort flags, int link, IPAddress address, int? prefixLength = null)
     {
-        byte[] header = [NumberOf(address.AddressFamily), BitsOf(address),
+        byte[] header = [NumberOf(address.AddressFamily), (byte)(prefixLength ?? BitsOf(address)),
             address.AddressFamily == AddressFamily.InterNetwork ? (byte)0 : NoDuplicateCheck, Universe, 0, 0, 0, 0];
         MemoryMarshal.Write(header.AsSpan(4), link);
-        return new NetlinkMessage(type, flags, header).Add(LocalAddress, address).Add(Address, address);
+        return new NetlinkMessage(type, flags, header).Add(LocalAddress, address);
     }
 
     private static NetlinkMessage RouteMessage(ushort type, ushort flags, KernelRoute route)

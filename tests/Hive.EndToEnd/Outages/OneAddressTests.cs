@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Hive.EndToEnd.Entrances;
 using Hive.Objects;
 using Hive.TestKit;
 using Hive.TestKit.Racks;
@@ -12,7 +13,6 @@ namespace Hive.EndToEnd.Outages;
 
 /// <summary>
 /// The Gateway of the guide and an Ingress, behind the one address. Machine 1 has the only queen, and machine 2 the pod.
-/// <c>HIVE_GATEWAY_DEFINITIONS</c> may name a file with the real definitions.
 /// </summary>
 public sealed class OneAddressTests : IAsyncLifetime
 {
@@ -65,21 +65,6 @@ public sealed class OneAddressTests : IAsyncLifetime
         await _cluster.UntilAsync(() => ServesAsync(certificate), "machine 2 takes the address without a queen");
     }
 
-    private static string DefinitionOf(string kind, string plural) => $$$"""
-        apiVersion: apiextensions.k8s.io/v1
-        kind: CustomResourceDefinition
-        metadata: {name: {{{GatewayApi.Qualified(plural)}}}, annotations: {api-approved.kubernetes.io: unapproved}}
-        spec:
-          group: {{{GatewayApi.Group}}}
-          scope: {{{(plural == GatewayApi.Classes ? "Cluster" : "Namespaced")}}}
-          names: {kind: {{{kind}}}, plural: {{{plural}}} }
-          versions:
-            - {name: v1, served: true, storage: true, subresources: {status: {}},
-               schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}} }
-        ---
-
-        """;
-
     private async Task<SitePod> DeployAsync()
     {
         (await HiveAsync("config", "set", "ingressAddress", Site.Address(2))).MustFail("belongs to the node drone-2");
@@ -107,11 +92,7 @@ public sealed class OneAddressTests : IAsyncLifetime
 
         string guide = Write("site.yaml", CodeBlock.Read("docs/gateway-api.md").Single().Text);
         (await HiveAsync("apply", "-f", guide)).MustFail("standard-install.yaml");
-        string own = DefinitionOf("GatewayClass", GatewayApi.Classes) + DefinitionOf("Gateway", GatewayApi.Gateways)
-            + DefinitionOf("HTTPRoute", GatewayApi.Routes) + DefinitionOf("ReferenceGrant", GatewayApi.Grants);
-        string definitions = Environment.GetEnvironmentVariable("HIVE_GATEWAY_DEFINITIONS") ?? Write("definitions.yaml", own);
-        await _cluster.KubectlAsync("apply", "--server-side", "-f", definitions);
-        await _cluster.KubectlAsync("wait", "--for=condition=Established", "--timeout=2m", "crd", "--all");
+        await GatewayDefinitions.InstallAsync(_cluster);
         Assert.Contains("httproute/shop", (await HiveAsync("apply", "-f", guide, "--wait")).Must().Output, StringComparison.Ordinal);
         return pod;
     }

@@ -14,6 +14,7 @@ internal sealed record ChangedProgram(string Assembly, string Text, string Check
     {
         ["ports"] = new("Hive.Platform", "LISTEN_PID", "http/"),
         ["certificates"] = new("Hive.Objects", "tls.key", "certificate/"),
+        ["address"] = new("Hive.Objects", "ingressAddress", "address"),
         ["dns"] = new("Hive.Network", "kube-system/kube-dns", "dns/"),
         ["services"] = new("Hive.Network", "goto ", "service/"),
         ["pod-start"] = new("Hive.Drone", "sample-web", "pod-start/"),

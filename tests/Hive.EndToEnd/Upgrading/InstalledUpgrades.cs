@@ -8,10 +8,11 @@ namespace Hive.EndToEnd.Upgrading;
 internal static class InstalledUpgrades
 {
     private const string Release = "75ec1ccf", RemovedQueen = "removed-queen", Quick = "quick";
+    private const string BrokenAtHolder = $"{Release}-broken";
 
     public static async Task<int> RunAsync(string[] names, CancellationToken cancellation)
     {
-        string[] known = [.. ChangedProgram.All.Keys, RemovedQueen, Quick, Release];
+        string[] known = [.. ChangedProgram.All.Keys, RemovedQueen, Quick, BrokenAtHolder, Release];
         if (names.Except(known).Any())
         {
             await Console.Error.WriteLineAsync($"the scenes are: {string.Join(' ', known)}");
@@ -19,14 +20,15 @@ internal static class InstalledUpgrades
         }
         Needs.Root();
         string[] scenes = names.Length == 0 ? known : [.. known.Intersect(names)];
-        int passed = await PlayAsync(new UpgradeCluster { Size = 2 }, [.. scenes.Except([Quick, Release])], cancellation);
+        string[] ofRelease = [.. scenes.Intersect([BrokenAtHolder, Release])];
+        int passed = await PlayAsync(new UpgradeCluster { Size = 2 }, [.. scenes.Except([Quick, .. ofRelease])], cancellation);
         if (scenes.Contains(Quick))
         {
             passed += await PlayAsync(new UpgradeCluster { Size = 3, Release = await BuildQuickAsync() }, [Quick], cancellation);
         }
-        if (scenes.Contains(Release))
+        if (ofRelease.Length > 0)
         {
-            passed += await PlayAsync(new UpgradeCluster { Size = 3, Release = await FindReleaseAsync() }, [Release], cancellation);
+            passed += await PlayAsync(new UpgradeCluster { Size = 3, Release = await FindReleaseAsync() }, ofRelease, cancellation);
         }
         Console.WriteLine($"{passed} passed, {scenes.Length - passed} failed, 0 skipped");
         return passed == scenes.Length ? 0 : 1;
@@ -46,6 +48,7 @@ internal static class InstalledUpgrades
                 await (scene switch
                 {
                     Release or Quick => ToNativeAsync(cluster, raisesLevel: scene == Release),
+                    BrokenAtHolder => ToBrokenAtHolderAsync(cluster),
                     RemovedQueen => AfterRemovalAsync(cluster),
                     _ => ToBrokenAsync(cluster, ChangedProgram.All[scene]),
                 });
@@ -63,14 +66,30 @@ internal static class InstalledUpgrades
         return passed;
     }
 
-    private static async Task ToBrokenAsync(UpgradeCluster cluster, ChangedProgram program)
+    /// <summary>Each broken program goes to the machine that has the one address. No visitor of that address may notice.</summary>
+    private static async Task ToBrokenAtHolderAsync(UpgradeCluster cluster)
+    {
+        foreach (string name in (string[])["address", "ports", "certificates"])
+        {
+            int holder = cluster.All.Single(machine => cluster.Machines.Site.HasAddress(machine, UpgradeCluster.OneAddress));
+            IEnumerable<string> others = cluster.All.Where(machine => machine != holder).Select(machine => $"--skip queen-{machine}");
+            await using var load = new UpgradeLoad(cluster, visitsMachines: false);
+
+            await ToBrokenAsync(cluster, ChangedProgram.All[name], string.Join(' ', others));
+
+            await load.CheckAsync();
+            Console.WriteLine($"{name}: none of {load.Requests} requests failed");
+        }
+    }
+
+    private static async Task ToBrokenAsync(UpgradeCluster cluster, ChangedProgram program, string options = "")
     {
         const string Assemblies = "/srv/changed";
         foreach (int machine in cluster.All) program.WriteAssemblies(cluster.Machines.FileOf(machine, Assemblies));
         program.Write(cluster.Machines.FileOf(1, UpgradeCluster.NewProgram), Assemblies);
         string[] digests = await cluster.DigestsAsync(), containers = await cluster.ContainersAsync();
 
-        ToolResult upgrade = await cluster.UpgradeAsync($"--steady 5s --timeout {(ChangedProgram.IsManaged ? 80 : 30)}s");
+        ToolResult upgrade = await cluster.UpgradeAsync($"--steady 5s --timeout {(ChangedProgram.IsManaged ? 80 : 30)}s {options}");
 
         Console.WriteLine(upgrade.All);
         upgrade.MustFail("went back");

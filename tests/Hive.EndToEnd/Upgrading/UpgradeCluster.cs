@@ -14,6 +14,9 @@ public sealed class UpgradeCluster : IAsyncLifetime
     /// <summary>The place of <see cref="Release"/> on each machine.</summary>
     public const string EarlierProgram = "/root/earlier/hive";
 
+    /// <summary>The setting <c>ingressAddress</c>.</summary>
+    public const string OneAddress = "10.217.0.200";
+
     /// <summary>A smaller cluster lacks the last machines.</summary>
     public int Size { get; init; } = 4;
 
@@ -31,6 +34,8 @@ public sealed class UpgradeCluster : IAsyncLifetime
     public static HttpClient Browser() => new(new SocketsHttpHandler { UseProxy = false });
 
     public static Uri SiteOf(int machine) => new($"http://{Site.Address(machine)}/");
+
+    public static Uri SharedSite { get; } = new($"http://{OneAddress}/");
 
     public async Task InitializeAsync()
     {
@@ -55,6 +60,7 @@ public sealed class UpgradeCluster : IAsyncLifetime
             "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=web.test -keyout tls.key -out tls.crt");
         await Machines.KubectlAsync(1, "create", "secret", "tls", "web", "--cert=/root/tls.crt", "--key=/root/tls.key");
         await Machines.KubectlAsync(1, "create", "ingress", "secure", "--rule=web.test/*=web:80,tls=web");
+        await ShellAsync(1, $"hive config set ingressAddress {OneAddress}");
         await UntilWellAsync();
     }
 
@@ -117,6 +123,7 @@ public sealed class UpgradeCluster : IAsyncLifetime
             "all members are healthy", rest: TimeSpan.FromMilliseconds(200));
         await Client.UntilAsync(ClusterApi.Core + "/pods", pods => pods.Items().Count(ClusterApi.IsReady) == 3, "the pods are ready");
         using HttpClient browser = Browser();
+        await Poll.UntilAsync(async () => await UpgradeLoad.VisitAsync(browser, SharedSite) is null, "the one address answers");
         foreach (int machine in All)
         {
             await Poll.UntilAsync(async () => await UpgradeLoad.VisitAsync(browser, SiteOf(machine)) is null, "the site answers");

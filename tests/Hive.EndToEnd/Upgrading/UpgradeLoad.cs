@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Hive.EndToEnd.Upgrading;
 
-/// <summary>Writes new keys, and sends requests to the Ingress of each machine, on new and on kept connections.</summary>
+/// <summary>Writes new keys, and sends requests to the one address and to each machine, on new and on kept connections.</summary>
 internal sealed class UpgradeLoad : IAsyncDisposable
 {
     private readonly ConcurrentQueue<string> _failures = new(), _written = new();
@@ -17,11 +17,13 @@ internal sealed class UpgradeLoad : IAsyncDisposable
     private volatile bool _isStopped;
     private int _requests;
 
-    public UpgradeLoad(UpgradeCluster cluster)
+    /// <param name="visitsMachines">False if a machine is meant to serve badly at its own address.</param>
+    public UpgradeLoad(UpgradeCluster cluster, bool visitsMachines = true)
     {
         _store = EtcdClient.Connect(cluster.Machines.ProfileOf(3));
         _fresh.DefaultRequestHeaders.ConnectionClose = true;
-        IEnumerable<Task> visitors = cluster.All.Select(UpgradeCluster.SiteOf)
+        IEnumerable<Task> visitors = cluster.All.Where(_ => visitsMachines).Select(UpgradeCluster.SiteOf)
+            .Append(UpgradeCluster.SharedSite)
             .SelectMany(site => new[] { _fresh, _kept }.Select(browser => RepeatAsync(() => VisitAsync(browser, site))));
         _work = Task.WhenAll([RepeatAsync(WriteAsync), .. visitors]);
     }

@@ -58,6 +58,9 @@ public sealed class ChallengeTests
 
     private static Ingress Foreign(Ingress ingress) => ingress with { Metadata = ingress.Metadata with { Namespace = "another" } };
 
-    private static IngressTable Held(params Ingress[] ingresses) =>
-        IngressTable.Build(ingresses, [], [], new EndpointReach("here", []), holds: new([new(Host, "default")]));
+    private static IngressTable Held(params Ingress[] ingresses)
+    {
+        ClusterSettings withAcme = ClusterSettings.Defaults.With(AcmeSettings.AcceptTerms, "true");
+        return IngressTable.Build(ingresses, [], [], new EndpointReach("here", []), withAcme, holds: new([new(Host, "default")]));
+    }
 }

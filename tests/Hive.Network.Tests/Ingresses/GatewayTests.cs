@@ -1,6 +1,7 @@
 using Hive.Network.Ingresses;
 using Hive.Objects;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Xunit;
 
 namespace Hive.Network.Tests.Ingresses;
@@ -208,6 +209,33 @@ public sealed class GatewayTests : IAsyncLifetime, IAsyncDisposable
         _site.Pod = context => Task.Delay(Timeout.Infinite, context.RequestAborted);
         Rules($"{One}, timeouts: {{{timeouts}}}");
         await _site.ExpectAsync("/ => 504");
+    }
+
+    [Fact]
+    public async Task Timeout_ends_at_the_upgrade_to_a_WebSocket()
+    {
+        const string Upgrade = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n";
+        _site.Pod = async context =>
+        {
+            IHttpUpgradeFeature upgrade = context.Features.GetRequiredFeature<IHttpUpgradeFeature>();
+            if (!upgrade.IsUpgradableRequest) await Task.Delay(Timeout.Infinite, context.RequestAborted);
+            context.Response.Headers.Upgrade = "websocket";
+            await using Stream socket = await upgrade.UpgradeAsync();
+            await socket.ReadExactlyAsync(new byte[1]);
+            await socket.WriteAsync("still open"u8.ToArray());
+        };
+        Rules($"{One}, timeouts: {{request: 3s}}");
+        await _site.ApplyAsync();
+
+        string answer = await Wire.SendAsync(_site.Address, $"GET / HTTP/1.1\r\nHost: {Site.Host}\r\n{Upgrade}\r\n", async socket =>
+        {
+            // This later request has the same timeout, so the first one's has passed afterwards.
+            await socket.ReadExactlyAsync(new byte[1]);
+            Assert.Equal("504", (await Wire.GetAsync(_site.Address, "/")).Code());
+            await socket.WriteAsync(new byte[1]);
+        });
+
+        Assert.EndsWith("still open", answer, StringComparison.Ordinal);
     }
 
     [Fact]

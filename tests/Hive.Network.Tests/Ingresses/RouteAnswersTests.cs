@@ -107,10 +107,10 @@ public sealed class RouteAnswersTests
     [Fact]
     public void Handshakes_fail_only_for_a_host_that_had_a_certificate()
     {
-        Assert.Empty(Rounds(5, () => _answers.CountHandshake(Site.Host, hasCertificate: false)));
-        _answers.CountHandshake(Site.Host, hasCertificate: true);
-        Assert.Single(Rounds(5, () => _answers.CountHandshake(Site.Host, hasCertificate: false)));
-        Assert.Empty(Rounds(1900, () => _answers.CountHandshake(Site.Host, hasCertificate: false)));
+        Assert.Empty(Rounds(5, () => _answers.CountHandshake(new(Site.Host), hasCertificate: false)));
+        _answers.CountHandshake(new(Site.Host), hasCertificate: true);
+        Assert.Single(Rounds(5, () => _answers.CountHandshake(new(Site.Host), hasCertificate: false)));
+        Assert.Empty(Rounds(1900, () => _answers.CountHandshake(new(Site.Host), hasCertificate: false)));
     }
 
     [Fact]

@@ -168,6 +168,10 @@ public sealed class SiteCluster(Site site, SiteClusterOptions options) : IAsyncD
     /// <summary>The output of kubectl. Fails if the command fails.</summary>
     public async Task<string> KubectlAsync(params string[] arguments) => (await TryKubectlAsync(null, arguments)).Must().Output;
 
+    public Task<ToolResult> TryKubectlAsync(string? input, params string[] arguments) => Tool.RunAsync("nsenter",
+        [$"--net={PlaceOf(Queen)}", "kubectl", "--kubeconfig", Path.Combine(Folder, "kubeconfig"), "--cache-dir", Folder, .. arguments],
+        input: input);
+
     public async Task ApplyAsync(string objects) => (await TryKubectlAsync(objects, "apply", "-f", "-")).Must();
 
     /// <summary>Starts a pod with the label <c>app: NAME</c>, and waits until it is ready.</summary>
@@ -279,10 +283,6 @@ public sealed class SiteCluster(Site site, SiteClusterOptions options) : IAsyncD
 
     private Task<string[]> TerminateAllAsync(string kind) => Signals.TerminateAllAsync(
         _running.Where(member => member.Key.StartsWith(kind, StringComparison.Ordinal)).Select(member => (member.Key, member.Value)));
-
-    private Task<ToolResult> TryKubectlAsync(string? input, params string[] arguments) => Tool.RunAsync("nsenter",
-        [$"--net={PlaceOf(Queen)}", "kubectl", "--kubeconfig", Path.Combine(Folder, "kubeconfig"), "--cache-dir", Folder, .. arguments],
-        input: input);
 
     /// <summary>Ends the pods of drones that were killed. Their supervisors run from this cluster's folder.</summary>
     private void KillRemainingPods()

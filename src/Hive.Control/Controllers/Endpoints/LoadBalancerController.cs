@@ -30,6 +30,7 @@ public sealed class LoadBalancerController(AddressSpan? range, MachineUse? machi
         new(Resources.Services, static (in change, _, wake) =>
         {
             bool mayFreePort = change.Was<Service>()?.Spec.Type == ServiceType.NodePort;
+            if (change.Key == IngressServiceController.Only) wake.Add(Together);
             if (mayFreePort || IsConcerned(change.Was<Service>()) || IsConcerned(change.Is<Service>())) wake.Add(Together);
         }),
         new(Resources.Nodes, static (in change, _, wake) =>
@@ -69,6 +70,7 @@ public sealed class LoadBalancerController(AddressSpan? range, MachineUse? machi
     {
         IEnumerable<string> ofMachines = view.All<Node>().SelectMany(node => BalancerPorts.AddressesOf(node.Value))
             .Concat(view.All<QueenRecord>().Select(one => one.Value.Address)).Concat(_machines.Addresses)
+            .Concat(IngressServiceController.StateOf(view).GatewayAddresses.Select(one => one.Address))
             .Append(view.Settings.Get(SettingTable.IngressAddress));
         IEnumerable<string> foreign = services.Select(one => one.Value)
             .Where(one => one.Spec.Type == ServiceType.LoadBalancer && !IsOurs(one))

@@ -22,6 +22,7 @@ public sealed class GatewayStatusController : IController
         Watch.Fixed(Resources.Of<CustomResourceDefinition>(), Together),
         .. GatewayApi.Followed.Select(plural => new Watch(GatewayApi.Qualified(plural), WakeIfUsed)),
         new(Resources.Namespaces, WakeIfUsed),
+        new(Resources.Queens, WakeIfUsed),
         new(Resources.Services, WakeIfUsed),
         new(Resources.Of<Secret>(), WakeIfUsed),
         new(Resources.Nodes, static (in change, view, wake) =>
@@ -49,13 +50,11 @@ public sealed class GatewayStatusController : IController
 
     private static IEnumerable<(string Plural, CustomObject Value, JsonObject Status)> Statuses(IView view, Time now)
     {
-        IEnumerable<CustomObject> Scan(string plural, string space) =>
-            view.AllOf(GatewayApi.Qualified(plural), space == "" ? null : space).Select(one => one.Object).OfType<CustomObject>();
-
-        var source = new GatewaySource(IngressServiceController.StateOf(view), Scan, name => view.Find<Namespace>("", name)?.Value);
+        var gateways = new GatewayDecisions(view);
+        GatewaySource source = gateways.SourceFor(IngressServiceController.StateOf(view));
         ServedRoute[] routes = [.. source.RoutesIn("")];
         var statuses = new GatewayStatuses(view, routes, now);
-        foreach (CustomObject one in Scan(GatewayApi.Classes, "").Where(GatewayApi.IsHiveClass))
+        foreach (CustomObject one in gateways.Scan(GatewayApi.Classes, "").Where(GatewayApi.IsHiveClass))
         {
             yield return (GatewayApi.Classes, one, statuses.OfClass(one));
         }

@@ -42,7 +42,7 @@ internal sealed class GatewayStatuses(IView view, ServedRoute[] routes, Time now
         }
         GatewayProblem?[] obstacles = [.. gateway.Listeners.Select(ObstacleOf)];
         var programmed = Verdict.Of(Programmed, obstacles.Contains(null) ? null : obstacles.FirstOrDefault());
-        IEnumerable<string> addresses = accepted.IsTrue ? Addresses : [];
+        IEnumerable<string> addresses = accepted.IsTrue ? AddressesOf(gateway) : [];
         return new()
         {
             ["addresses"] = ListOf(addresses.Select(address => new JsonObject { ["type"] = "IPAddress", ["value"] = address })),
@@ -80,6 +80,32 @@ internal sealed class GatewayStatuses(IView view, ServedRoute[] routes, Time now
 
     private static JsonArray ListOf(IEnumerable<JsonNode?> items) => new([.. items]);
 
+    private string[] AddressesOf(ServedGateway gateway)
+    {
+        if (gateway.Address.Length == 0) return Addresses;
+        return ProblemOfAddress(gateway.Address) is null ? [gateway.Address] : [];
+    }
+
+    /// <summary>Says why no node answers for the address of a private Gateway. Returns null if one does.</summary>
+    private GatewayProblem? ProblemOfAddress(string address)
+    {
+        IngressState state = IngressServiceController.StateOf(view);
+        if (state.LeftAddresses.Contains(address))
+        {
+            return new("AddressNotUsable", $"{address} is left to the cluster whose backup this is. When that is gone, "
+                + $"remove the annotation {IngressState.LeftKey} of the Service {IngressState.Namespace}/{IngressState.ServiceName}");
+        }
+        MovingAddress? granted = state.GatewayAddresses.FirstOrDefault(one => one.Address == address);
+        if (granted is { Holders.Count: > 0 }) return null;
+        if (granted is null && new GatewayDecisions(view).FindOwner(address) is { } owner)
+        {
+            return new("AddressNotUsable", $"{address} belongs to {owner}. Name a free address of the nodes' network");
+        }
+        return new("Pending", granted is null
+            ? $"{address} waits for its turn. Gateways can have {GatewayDecisions.MostAddresses} addresses"
+            : $"no node can answer for {address}. It must lie in the nodes' own network, and drones need version 0.4.0 or later, and root");
+    }
+
     private JsonObject OfListener(GatewayListener listener)
     {
         CustomObject gateway = listener.Gateway.Source;
@@ -104,6 +130,7 @@ internal sealed class GatewayStatuses(IView view, ServedRoute[] routes, Time now
             ? ProblemOfSecret(listener)
             : listener.Gateway.Problem ?? listener.Problem ?? listener.Unresolved;
         if (invalid is not null) return invalid with { Reason = "Invalid" };
+        if (listener.Gateway.Address is { Length: > 0 } address && ProblemOfAddress(address) is { } unheld) return unheld;
         return Proxies.Any(proxy => (listener.IsTls ? proxy.HttpsPort : proxy.HttpPort) > 0)
             ? null
             : new("Pending", "no ready node serves this port for Gateways; drones need version 0.3.0 or later");
@@ -129,7 +156,10 @@ internal sealed class GatewayStatuses(IView view, ServedRoute[] routes, Time now
                where problem is not null
                select problem with { Message = $"Dropped Rule spec.rules[{rule.Index}], whose requests get 500: {problem.Message}" },
         ];
-        GatewayProblem? rejection = parent.Problem ?? (refused.Length == route.Rules.Count ? refused[0] : null);
+        GatewayProblem? unmet = parent.Protection.Problem is { } text ? new("UnsupportedValue", text) : null;
+        if (unmet is not null && parent.Protection.IsTolerated) refused = [.. refused, unmet];
+        bool isAllRefused = route.Rules.All(rule => rule.Problem is not null) && refused.Length > 0;
+        GatewayProblem? rejection = parent.Problem ?? (parent.Protection.IsClosed ? unmet : null) ?? (isAllRefused ? refused[0] : null);
         GatewayProblem? unresolved = route.Rules.SelectMany(rule => rule.Backends).Select(ProblemOf).FirstOrDefault(one => one is not null);
         List<Verdict> verdicts = [Verdict.Of(Accepted, rejection), Verdict.Of(ResolvedRefs, unresolved)];
         if (rejection is null && refused is [var first, ..]) verdicts.Add(new(PartiallyInvalid, true, first.Reason, first.Message));

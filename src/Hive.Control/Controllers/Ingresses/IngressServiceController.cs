@@ -25,6 +25,7 @@ public sealed class IngressServiceController : IController
     public IReadOnlyList<Watch> Watches =>
     [
         new(Resources.Services, WakeForOwn),
+        Watch.Every(WakeForGateways, Resources.Pods, Resources.Events),
         new(Resources.EndpointSlices, WakeForOwn),
         new(Resources.Nodes, static (in change, _, wake) =>
         {
@@ -38,6 +39,7 @@ public sealed class IngressServiceController : IController
         Watch.Fixed(GatewayClasses, Only),
         Watch.Fixed(Resources.Of<CustomResourceDefinition>(), Only),
         Watch.Fixed(Resources.Settings, Only),
+        Watch.Fixed(Resources.Queens, Only),
     ];
 
     public void Begin(IView view, IWakeList wake) => wake.Add(Only);
@@ -46,7 +48,7 @@ public sealed class IngressServiceController : IController
     {
         if (view.Find<Namespace>("", Home) is not { IsTerminating: false } home) return Plan.Nothing;
         ServingNode[] nodes = ServingNode.AllOf(view);
-        IngressState state = AddressHolders.Next(WithClasses(view), view.Settings.Get(SettingTable.IngressAddress), nodes);
+        IngressState state = Decide(view, nodes);
         Stored<Service>? stored = view.Find<Service>(Only);
         StringMap annotations = state.WriteTo(stored?.Metadata.Annotations ?? StringMap.Empty);
         if (stored is not null && !annotations.Equals(stored.Metadata.Annotations))
@@ -73,6 +75,23 @@ public sealed class IngressServiceController : IController
         return definition.Spec.Versions.Where(version => version.Served).MaxBy(version => version.Storage) is { } served
             ? $"{served.Name}/{plural}"
             : null;
+    }
+
+    private static IngressState Decide(IView view, ServingNode[] nodes)
+    {
+        IngressState before = StateOf(view);
+        string shared = SharedAddressOf(view.Settings, before);
+        var gateways = new GatewayDecisions(view);
+        IngressState state = gateways.WithProtections(WithClasses(view) with { Address = shared }, before);
+        return AddressHolders.Next(state with { Address = before.Address }, shared, gateways.GrantAddresses(state), nodes);
+    }
+
+    /// <summary>A program that does not know the setting with the present address must not take that address from the visitors.</summary>
+    private static string SharedAddressOf(ClusterSettings settings, IngressState before)
+    {
+        string wanted = settings.Get(SettingTable.IngressAddress);
+        bool isUnread = settings.Chosen.Any(setting => setting.Value == before.Address && SettingTable.Find(setting.Key) is null);
+        return wanted.Length == 0 && isUnread ? before.Address : wanted;
     }
 
     private static IngressState WithClasses(IView view)
@@ -129,6 +148,7 @@ public sealed class IngressServiceController : IController
     private static IEnumerable<EndpointSlice> SlicesOf(string family, ServingNode[] nodes)
     {
         static (bool, bool) FitnessOf(ServingNode node) => (node.IsReady, !node.IsLeaving);
+        static NodeProxy PortsOf(ServingNode node) => new(node.Proxy.HttpPort, node.Proxy.HttpsPort, Address: "");
         string? AddressOf(ServingNode node) => family == IPFamily.IPv6 ? node.IPv6 : node.IPv4;
         (bool, bool) best = nodes.Select(FitnessOf).DefaultIfEmpty().Max();
 
@@ -141,7 +161,7 @@ public sealed class IngressServiceController : IController
             Hints = new() { ForNodes = [new() { Name = node.Name }] },
         };
 
-        foreach (var alike in nodes.Where(node => AddressOf(node) is not null).GroupBy(node => node.Proxy with { Address = "" }))
+        foreach (var alike in nodes.Where(node => AddressOf(node) is not null).GroupBy(PortsOf))
         {
             string name = $"{ServiceName}-{family.ToLowerInvariant()}-{alike.Key.HttpPort}-{alike.Key.HttpsPort}";
             yield return new EndpointSlice
@@ -152,6 +172,17 @@ public sealed class IngressServiceController : IController
                 Ports = [.. alike.Key.Ports().Select(one => new EndpointPort { Name = one.Name, Protocol = Protocol.TCP, Port = one.Own })],
             };
         }
+    }
+
+    /// <summary>Gateways, routes and policies decide a part of the state. A Service may free an address that a Gateway asks for.</summary>
+    private static void WakeForGateways(in Change change, IView view, IWakeList wake)
+    {
+        static bool IsRead(CustomObject? value) =>
+            value is not null && (value.Kind is "Gateway" or "HTTPRoute" || RoutePolicies.HasTargets(value));
+
+        bool hadAddress = change.Was<Service>() is { Spec.ExternalIPs.Count: > 0 } or { Status.LoadBalancer.Ingress.Count: > 0 };
+        bool matters = hadAddress || IsRead(change.Was<CustomObject>()) || IsRead(change.Is<CustomObject>());
+        if (matters && StateOf(view).GatewayClasses.Count > 0) wake.Add(Only);
     }
 
     private static void WakeForOwn(in Change change, IView view, IWakeList wake)

@@ -4,7 +4,7 @@ using Hive.Objects.Contracts;
 namespace Hive.Control.Controllers;
 
 /// <summary>The facts about a node's proxy on which the controllers of Ingresses and Gateways decide.</summary>
-/// <param name="IsLeaving">The node is cordoned. It still serves, but others are preferred.</param>
+/// <param name="IsLeaving">The node is cordoned, or its drone stops. It still serves, but others are preferred.</param>
 /// <param name="MayRun">The machine is ready, or its drone has announced a short absence.</param>
 internal sealed record ServingNode(
     string Name, NodeProxy Proxy, string? IPv4, string? IPv6, bool IsReady, bool IsLeaving, bool IsExcluded, bool MayRun)
@@ -31,7 +31,7 @@ internal sealed record ServingNode(
         bool isLost = NodeLoss.IsLost(node);
         bool isReady = !isLost && NodeTaints.ReadyStatus(node) == ConditionStatus.True;
         return new(node.Name, proxy, AddressIn(IPFamily.IPv4), AddressIn(IPFamily.IPv6), isReady,
-            IsLeaving: node.Spec.Unschedulable,
+            IsLeaving: node.Spec.Unschedulable || proxy.IsStopping,
             IsExcluded: node.Metadata.Labels.ContainsKey(NodeOutline.NoBalancingLabel),
             MayRun: isReady || (!isLost && NodeAbsence.Until(node) is not null))
         {

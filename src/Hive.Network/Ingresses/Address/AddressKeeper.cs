@@ -5,82 +5,146 @@ using Hive.Drone.Session;
 using Hive.Network.LoadBalancers;
 using Hive.Network.Nftables;
 using Hive.Network.Routes;
+using Hive.Network.Segment;
 using Hive.Objects;
 using Hive.Platform.Loops;
 
 namespace Hive.Network.Ingresses;
 
 /// <summary>
-/// Answers for the Ingress's address when <see cref="HolderRule"/> says so. The kernel drops the address
+/// Answers for each address of the proxy when <see cref="AddressHoldings"/> says so. The kernel drops an address
 /// unless it is renewed, because a machine whose drone has ended would refuse all callers.
 /// </summary>
-internal sealed class AddressKeeper(NetworkView view, NodeNames names, NodeNetworkOptions options) : IDisposable
+internal sealed class AddressKeeper(NetworkView view, SegmentProbe probe, NodeNames names, NodeNetworkOptions options) : IDisposable
 {
-    private const long ShortestLeaseSeconds = 10;
-    private static readonly TimeSpan Round = TimeSpan.FromMilliseconds(500), IdleRound = TimeSpan.FromSeconds(2);
-    private readonly AddressAnnouncer _announcer = new(names, options.Address) { Label = names.IngressLabel };
-    private readonly HolderRule _rule = new();
-    private string _holdable = "", _handOver = "";
-    private bool _holds, _isFormer;
+    public const long ShortestLeaseSeconds = 10;
 
-    /// <summary>The address if it lies on a segment of this machine, and is no member's own. Empty otherwise.</summary>
-    public string FindHoldable()
+    public static readonly TimeSpan Round = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>A stopping drone waits this long for the leader to move its addresses, and then as long for a node to step in.</summary>
+    public static readonly TimeSpan HandOverPatience = TimeSpan.FromSeconds(4);
+
+    private static readonly TimeSpan IdleRound = TimeSpan.FromSeconds(2), StopPoll = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>A changed setting reaches the drone and the leader's decision within this time.</summary>
+    private static readonly TimeSpan SettingPatience = TimeSpan.FromSeconds(5);
+
+    private readonly AddressAnnouncer _announcer = new(names, options.Address) { Label = names.IngressLabel };
+    private volatile string[] _holdable = [];
+    private volatile bool _isStopping, _hasLetGo, _isNeeded;
+    private string _handOver = "";
+    private long? _differsSince;
+
+    /// <summary>The addresses that this machine's kernel has.</summary>
+    public IEnumerable<IPAddress> Held => _announcer.Present;
+
+    private AddressHoldings Holdings => field ??= new(options.Node, address => Held.Contains(address), HardwareOf);
+
+    /// <summary>Adds the addresses that this node can hold to the description of its proxy.</summary>
+    public NodeProxy Describe(NodeProxy proxy)
     {
-        if (AddressText.Address(view.IngressState.Address) is not { AddressFamily: AddressFamily.InterNetwork } address) return "";
-        if (options.Address.AddressFamily != address.AddressFamily || IPAddress.IsLoopback(options.Address)) return "";
-        bool isOfMember = view.Nodes.All().SelectMany(NodeRange.AddressesOf).Concat(options.MemberAddresses).Contains(address);
-        bool isInCluster = options.PodRanges.Concat(options.ServiceRanges.All).Any(range => range.Contains(address));
-        return !isOfMember && !isInCluster && _announcer.CanAnswerFor(address) ? address.ToString() : "";
+        IngressState state = view.IngressState;
+        return proxy with
+        {
+            Address = CanHold(state.Address) ? state.Address : "",
+            GatewayAddresses = string.Join(' ', state.GatewayAddresses.Select(one => one.Address).Where(CanHold)),
+            IsStopping = _isStopping,
+        };
     }
 
     public async Task RunAsync(IngressNode ingress, Func<SessionView> session, LoopRun run)
     {
         while (true)
         {
-            await run.PauseAsync(_holdable == "" ? IdleRound : Round);
+            await run.PauseAsync(_holdable.Length == 0 ? IdleRound : Round);
             // After a restart, the lease of the last process lasts until the proxy has its routes.
             if (!ingress.HasStarted) continue;
-            string before = _holdable;
-            _holdable = FindHoldable();
-            if (_holdable != before) view.NoteChange();
-            if (_holdable != "" || before != "") await KeepAsync(ingress, session(), run);
+            string[] before = _holdable;
+            _holdable = [.. view.IngressState.Addresses.Select(one => one.Address).Where(CanHold)];
+            if (!_holdable.SequenceEqual(before)) view.NoteChange();
+            if (_holdable.Length + before.Length > 0) await KeepAsync(ingress, session(), run);
+            CompareSetting(session(), run);
         }
+    }
+
+    /// <summary>Lets other nodes take the addresses before an orderly stop. The proxy serves meanwhile.</summary>
+    public async Task HandOverAsync()
+    {
+        if (!_isNeeded) return;
+        _isStopping = true;
+        view.NoteChange();
+        await WaitForOthersAsync();
+        _hasLetGo = true;
+        await WaitForOthersAsync();
     }
 
     public void Dispose() => _announcer.Dispose();
 
-    private async Task KeepAsync(IngressNode ingress, SessionView session, LoopRun run)
+    /// <summary>True if the address lies on a segment of this machine, and is no member's own.</summary>
+    private bool CanHold(string text)
     {
-        IngressState state = view.IngressState;
-        IPAddress? address = AddressText.Address(_holdable);
-        bool serves = ingress.IsListening && view.OwnNode is { } own && HiveIngress.HasOpenPort(own);
-        bool isFit = serves && address is not null && session.Standing != NameStanding.Refused;
-        int place = isFit ? state.Holders.ToList().IndexOf(options.Node) : -1;
-        IPAddress[] asked = HolderRule.NeedsProbe(place, session.IsEstablished) ? [address!] : [];
-        IPAddress[] unanswered = await _announcer.FindUnansweredAsync(asked, options.Clock, run.Cancellation);
-        bool holds = _rule.After(place, session.IsEstablished, unanswered.Length > 0);
-
-        // A drone that has restarted never held the address, but accepts the callers that have waited for it.
-        bool isFormer = state.FormerHolder == options.Node;
-        if ((_holds && !holds) || (isFormer && !_isFormer)) ingress.ShedConnections();
-        _isFormer = isFormer;
-        await HandOverAsync(address, place == 0 ? state.FormerHolder : "", run.Cancellation);
-        _announcer.LeaseSeconds = (uint)Math.Max(ShortestLeaseSeconds, options.Settings().Get(SettingTable.NodeTimeout));
-        string? problem = _announcer.Apply(holds ? [address!] : []) ?? _announcer.Repeat(hasSession: true, state.Holders);
-        if (problem is not null) run.Fail(problem);
-        if (holds != _holds) options.Log.IngressAddressMoved(holds ? "now" : "no longer");
-        _holds = holds;
+        if (AddressText.Address(text) is not { AddressFamily: AddressFamily.InterNetwork } address) return false;
+        if (options.Address.AddressFamily != address.AddressFamily || IPAddress.IsLoopback(options.Address)) return false;
+        bool isOfMember = view.Nodes.All().SelectMany(NodeRange.AddressesOf).Concat(options.MemberAddresses).Contains(address);
+        bool isInCluster = options.PodRanges.Concat(options.ServiceRanges.All).Any(range => range.Contains(address));
+        return !isOfMember && !isInCluster && _announcer.CanAnswerFor(address);
     }
 
-    /// <summary>A kernel without nft_dup_ipv4 refuses the rule. The address moves anyway, and the old connections are reset.</summary>
-    private async Task HandOverAsync(IPAddress? address, string formerHolder, CancellationToken cancellation)
+    private async Task WaitForOthersAsync()
     {
-        IPAddress? former = view.Nodes.All().Where(node => node.Name == formerHolder).SelectMany(NodeRange.AddressesOf)
-            .FirstOrDefault(one => one.AddressFamily == AddressFamily.InterNetwork);
-        string rules = AddressRules.HandOver(names, address, former);
+        long began = options.Clock.GetTimestamp();
+        while (_isNeeded && options.Clock.GetElapsedTime(began) < HandOverPatience) await Task.Delay(StopPoll, options.Clock);
+    }
+
+    private async Task KeepAsync(IngressNode ingress, SessionView session, LoopRun run)
+    {
+        bool serves = ingress.IsListening && view.OwnNode is { } own && HiveIngress.HasOpenPort(own);
+        MovingAddress[] addresses = [.. view.IngressState.Addresses.Where(one => _holdable.Contains(one.Address))];
+        bool isFit = serves && session.Standing != NameStanding.Refused;
+        ArpQuestion[] questions = Holdings.Begin(new HolderFacts(addresses, isFit, session.IsEstablished, _hasLetGo));
+        Holdings.Finish(await probe.AskAsync(questions, onlyOnSegment: false, run.Cancellation));
+
+        IReadOnlyList<AddressHolding> holdings = Holdings.All;
+        if (holdings.Any(one => one.MustShed)) ingress.ShedConnections();
+        foreach (AddressHolding moved in holdings.Where(one => one.HasChanged))
+        {
+            options.Log.IngressAddressMoved(moved.Rule.Holds ? "now" : "no longer", moved.Address);
+        }
+        await PassOldConnectionsAsync(holdings, run.Cancellation);
+        _announcer.LeaseSeconds = (uint)Math.Max(ShortestLeaseSeconds, options.Settings().Get(SettingTable.NodeTimeout));
+        _announcer.Silent = [.. holdings.Where(one => !one.Rule.Announces).Select(one => one.Address)];
+        string? problem = _announcer.Apply([.. holdings.Where(one => one.Rule.Holds).Select(one => one.Address)])
+            ?? _announcer.Repeat(hasSession: true, holdings.SelectMany(one => one.State.Holders));
+        if (problem is not null) run.Fail(problem);
+        _isNeeded = Holdings.IsNeeded;
+    }
+
+    private string[] HardwareOf(string name) => [.. view.Nodes.All().Where(node => node.Name == name).SelectMany(NodeHardware.Of)];
+
+    /// <summary>A kernel without nft_dup_ipv4 refuses the rule. The address moves anyway, and the old connections are reset.</summary>
+    private async Task PassOldConnectionsAsync(IReadOnlyList<AddressHolding> holdings, CancellationToken cancellation)
+    {
+        var moves =
+            from holding in holdings
+            where holding.Place == 0
+            from former in view.Nodes.All().Where(node => node.Name == holding.State.FormerHolder)
+            from address in NodeRange.AddressesOf(former).Where(one => one.AddressFamily == AddressFamily.InterNetwork).Take(1)
+            select (holding.Address, address);
+        string rules = AddressRules.HandOver(names, [.. moves]);
         if (rules == _handOver) return;
         string? problem = await NftCommand.ApplyAsync(rules, cancellation);
         if (problem is not null) options.Log.ConnectionsNotHandedOver(problem);
         _handOver = rules;
+    }
+
+    /// <summary>A failing loop stops an upgrade, so a program that has lost the setting gets no further than its first machine.</summary>
+    private void CompareSetting(SessionView session, LoopRun run)
+    {
+        string served = view.IngressState.Address;
+        bool isKnown = session.IsEstablished && options.AreSettingsHeard() && view.Services.IsHeard;
+        bool isLost = isKnown && served.Length > 0 && options.Settings().Get(SettingTable.IngressAddress).Length == 0;
+        _differsSince = isLost ? _differsSince ?? options.Clock.GetTimestamp() : null;
+        if (_differsSince is not { } since || options.Clock.GetElapsedTime(since) < SettingPatience) return;
+        run.Fail($"the cluster serves the address {served}, and this program finds no setting for it");
     }
 }

@@ -30,7 +30,7 @@ internal sealed class GatewayFeed(KubernetesClient client, NodeNetworkOptions op
     public async Task<GatewayRoutes?> ApplyAsync(IngressState state, bool hasQueens)
     {
         if (!state.GatewayResources.SequenceEqual(_state.GatewayResources)) await FollowAsync(state.GatewayResources);
-        if (state.Address != _state.Address || !state.GatewayClasses.SequenceEqual(_state.GatewayClasses)) _isOutdated = true;
+        if (!state.ReadsGatewaysLike(_state)) _isOutdated = true;
         _state = state;
         bool isComplete = _namespaces?.IsComplete != false && _collections.Values.All(one => one.IsComplete);
         if (isComplete && _isOutdated) _routes = Read();
@@ -45,7 +45,9 @@ internal sealed class GatewayFeed(KubernetesClient client, NodeNetworkOptions op
 
     /// <summary>A new status changes no route.</summary>
     private static bool AreSame(CustomObject known, CustomObject next) =>
-        known.Metadata.Uid == next.Metadata.Uid && known.Metadata.Generation == next.Metadata.Generation;
+        known.Metadata.Uid == next.Metadata.Uid
+        && known.Metadata.Generation == next.Metadata.Generation
+        && known.Metadata.Annotations.Equals(next.Metadata.Annotations);
 
     private GatewayRoutes Read()
     {

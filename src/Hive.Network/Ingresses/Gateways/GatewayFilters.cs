@@ -10,6 +10,7 @@ internal static class GatewayFilters
     public static RouteChoice Choose(IngressRoute route, HttpRule rule, IngressRequest request, int? httpsPort)
     {
         if (rule.Problem is not null) return new(null, "", new(500, "this rule of an HTTPRoute is not served; its status says why"));
+        if (!route.Options.Refusals.IsEmpty) return new(null, "", new(503, "this HTTPRoute is not served; its status says why"));
         UrlEdit? edit = rule.Redirect ?? rule.Rewrite;
         string path = request.Target.RawPath;
         if (edit?.Path is { } replacement)

@@ -54,9 +54,11 @@ internal sealed class ExternalAuthClient(PodClient pods, bool isLocal) : IDispos
         string[] origins = service is null ? [origin.GetLeftPart(UriPartial.Authority)] : PodClient.OriginsOf(service);
         // The certificate of an outside server is checked, also if an ExternalName Service names it.
         HttpMessageInvoker client = service is { External: null } ? pods.Http : _outside;
-        for (int i = 0; ; i++)
+        var retries = new RetryRule(route.Options.External!.Method, origins.Length);
+        while (true)
         {
-            using HttpRequestMessage question = Question(context, request, route, ForwardedHeaders.AddressOf(origins[i], target), origin);
+            Uri address = ForwardedHeaders.AddressOf(origins[retries.Pod], target);
+            using HttpRequestMessage question = Question(context, request, route, address, origin);
             try
             {
                 using HttpResponseMessage answer = await client.SendAsync(question, limit.Token);
@@ -64,7 +66,7 @@ internal sealed class ExternalAuthClient(PodClient pods, bool isLocal) : IDispos
             }
             catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException)
             {
-                if (!PodClient.IsUnreachable(failure) || i + 1 == origins.Length) return Failed(failure.GetBaseException().Message);
+                if (!retries.TryAgainAfter(failure)) return Failed(failure.GetBaseException().Message);
             }
         }
     }

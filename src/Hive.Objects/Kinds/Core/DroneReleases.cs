@@ -7,4 +7,7 @@ public static class DroneReleases
 
     public static bool IsBeforeVersion03(Node node) =>
         BeforeVersion03.Any(mark => node.Status.NodeInfo.KubeletVersion.Contains(mark, StringComparison.Ordinal));
+
+    public static bool IsBeforeVersion04(Node node) =>
+        IsBeforeVersion03(node) || node.Status.NodeInfo.KubeletVersion.Contains("+hive0.3.", StringComparison.Ordinal);
 }

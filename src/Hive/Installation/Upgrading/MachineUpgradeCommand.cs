@@ -18,12 +18,19 @@ internal static class MachineUpgradeCommand
         {
             InstallCommand.CheckMachine();
             var files = new InstalledFiles("/", parsed.GetRequiredValue(prefix), parsed.RootCommandResult.Command);
-            if (parsed.GetValue(write) == Units) files.WriteMemberUnits();
+            if (parsed.GetValue(write) == Units) await BeginTrialAsync(files, cancellation);
             else if (parsed.GetValue(write) == All) Finish(files);
             else await MachineUpgrade.RunAsync(files, cancellation);
             return 0;
         }, cancellation));
         return command;
+    }
+
+    /// <summary>This is the only step of the new program before the previous one restarts the members.</summary>
+    private static async Task BeginTrialAsync(InstalledFiles files, CancellationToken cancellation)
+    {
+        files.WriteMemberUnits();
+        await EarlierHolder.MoveAddressAsync(cancellation);
     }
 
     /// <summary>The upgrade of an earlier release would delete its own program next.</summary>

@@ -17,6 +17,9 @@ internal sealed partial record Exchange(string Name, string Request, string Answ
 
     public string[] Expected { get; init; } = [];
 
+    /// <summary>What the pods send for the first requests that arrive, before they end the connection.</summary>
+    public string[] Failures { get; init; } = [];
+
     /// <summary>Why Hive differs from both peers. Null if it does not.</summary>
     public string? Reason { get; init; }
 
@@ -31,6 +34,7 @@ internal sealed partial record Exchange(string Name, string Request, string Answ
         return new(lines[0], After('>').Single(), After('<').SingleOrDefault(UsualAnswer))
         {
             Expected = [.. After('=')],
+            Failures = [.. After('~')],
             Reason = After('!').SingleOrDefault(),
         };
     }

@@ -13,30 +13,35 @@ namespace Hive.Network.Tests.Ingresses;
 internal sealed class ExchangePlayer : IAsyncDisposable
 {
     private const int LongestBody = 1 << 20;
-    private readonly MockServer _pod;
+    private readonly MockServer[] _pods;
     private readonly IngressProxy _proxy;
     private readonly ConcurrentDictionary<string, string> _facts = [];
-    private volatile string _answer = "";
+    private volatile Exchange _exchange = Exchange.Table[0];
+    private int _arrivals;
 
     private ExchangePlayer()
     {
-        _pod = MockServer.Tcp(AnswerAsync);
+        _pods = [MockServer.Tcp(AnswerAsync), MockServer.Tcp(AnswerAsync)];
         _proxy = new(IPAddress.Loopback, new IngressPorts(HivePort, 0), _ => throw new InvalidOperationException(), _ => null);
     }
 
     public int HivePort { get; } = FreePorts.Take(1)[0];
 
-    public IPEndPoint Pod => _pod.Address;
+    /// <summary>The two pods behave as one.</summary>
+    public IPEndPoint[] Pods => [.. _pods.Select(pod => pod.Address)];
 
     public static async Task<ExchangePlayer> StartAsync()
     {
         var player = new ExchangePlayer();
         var name = new ObjectMeta { Namespace = "default", Name = "pod", Labels = StringMap.Of(("kubernetes.io/service-name", "pod")) };
         var backend = new IngressBackend { Service = new() { Name = "pod", Port = new() { Number = 80 } } };
+        EndpointSlice SliceOf(IPEndPoint pod) =>
+            new() { Metadata = name, Endpoints = [new() { Addresses = [$"{pod.Address}"] }], Ports = [new() { Port = pod.Port }] };
+
         var table = IngressTable.Build(
             [new() { Metadata = name, Spec = new() { IngressClassName = HiveIngress.ClassName, DefaultBackend = backend } }],
             [new() { Metadata = name, Spec = new() { ClusterIP = "10.43.0.9", Ports = [new() { Port = 80 }] } }],
-            [new() { Metadata = name, Endpoints = [new() { Addresses = ["127.0.0.1"] }], Ports = [new() { Port = player.Pod.Port }] }],
+            [.. player.Pods.Select(SliceOf)],
             new EndpointReach("here", []));
         Xunit.Assert.Null(await player._proxy.ApplyAsync(table, CancellationToken.None));
         return player;
@@ -45,7 +50,7 @@ internal sealed class ExchangePlayer : IAsyncDisposable
     public async Task<Dictionary<string, string>> PlayAsync(Exchange exchange, int port)
     {
         _facts.Clear();
-        _answer = exchange.Answer;
+        (_exchange, _arrivals) = (exchange, 0);
         using var limit = new CancellationTokenSource(Poll.Limit);
         using var client = new TcpClient(AddressFamily.InterNetwork);
         await client.ConnectAsync(IPAddress.Loopback, port, limit.Token);
@@ -59,12 +64,13 @@ internal sealed class ExchangePlayer : IAsyncDisposable
         _facts["status"] = answer.FirstLine.ElementAtOrDefault(1) ?? "none";
         foreach ((string name, string value) in answer.Headers) _facts[name] = value;
         if (!request.StartsWith("HEAD", StringComparison.Ordinal)) _facts["body"] = await BodyAsync(answer, limit.Token);
+        _facts["arrivals"] = $"{_arrivals}";
         return new(_facts);
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _pod.DisposeAsync();
+        foreach (MockServer pod in _pods) await pod.DisposeAsync();
         await _proxy.DisposeAsync();
     }
 
@@ -79,6 +85,12 @@ internal sealed class ExchangePlayer : IAsyncDisposable
         return await answer.TakeAsync("ping".Length, cancellation);
     }
 
+    private static async Task FailAsync(Socket connection, string failure, CancellationToken closing)
+    {
+        if (failure == "reset") connection.Close(timeout: 0);
+        else if (failure != "close") await connection.SendAsync(Encoding.Latin1.GetBytes(failure), closing);
+    }
+
     private async Task AnswerAsync(Socket connection, CancellationToken closing)
     {
         await using var stream = new NetworkStream(connection);
@@ -89,7 +101,14 @@ internal sealed class ExchangePlayer : IAsyncDisposable
         if (request.Headers.ContainsKey("expect")) await stream.WriteAsync("HTTP/1.1 100 Continue\r\n\r\n"u8.ToArray(), closing);
         _facts["pod body"] = await request.BodyAsync(closing) ?? "";
 
-        string answer = _answer;
+        int arrival = Interlocked.Increment(ref _arrivals);
+        if (_exchange.Failures.ElementAtOrDefault(arrival - 1) is { } failure)
+        {
+            await FailAsync(connection, failure, closing);
+            return;
+        }
+
+        string answer = _exchange.Answer;
         bool isUpgrade = answer.Contains(" 101 ", StringComparison.Ordinal);
         int last = Math.Max(0, answer.LastIndexOf("HTTP/1.", StringComparison.Ordinal));
         if (!isUpgrade) answer = answer[..last] + WithHeader(answer[last..], "Connection: close");

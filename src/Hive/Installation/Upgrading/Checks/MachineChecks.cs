@@ -1,6 +1,7 @@
 using System.Net;
 using Hive.Configuration;
 using Hive.Network.FrontDoor;
+using Hive.Network.Ingresses;
 using Hive.Network.Routes;
 using Hive.Objects;
 using Hive.Upgrades;
@@ -15,6 +16,8 @@ internal sealed class MachineChecks(UpgradeLink link, IReadOnlyList<UpgradeMembe
     /// <summary>The pods of each node that were ready at the first look.</summary>
     private readonly Dictionary<string, HashSet<string>> _readyPods = [];
 
+    private readonly AddressChecks _addresses = new();
+
     private readonly MemberChecks[] _members = [.. members.Select(member => new MemberChecks(link.Cluster, member))];
 
     private ClusterFile Cluster => link.Cluster;
@@ -26,14 +29,16 @@ internal sealed class MachineChecks(UpgradeLink link, IReadOnlyList<UpgradeMembe
 
         Service[] stored = await link.ListAsync<Service>("/api/v1/services", cancellation);
         EndpointSlice[] slices = await link.ListAsync<EndpointSlice>("/apis/discovery.k8s.io/v1/endpointslices", cancellation);
-        Ingress[] ingresses = await RoutedObjects.ListAsync(link, stored, cancellation);
+        IngressState state = IngressState.Of(stored.FirstOrDefault(IngressState.IsItsService));
+        Dictionary<string, Ingress[]> routed = await RoutedObjects.ListAsync(link, state, cancellation);
         Node[] nodes = await link.ListAsync<Node>("/api/v1/nodes", cancellation);
         foreach (Node node in nodes.Where(one => members.Contains(new(one.Name, IsQueen: false))))
         {
             Pod[] pods = await PodsOfAsync(node.Name, cancellation);
             var services = new ServiceChecks(stored, slices) { Pods = pods };
             IPAddress local = DoorCall.LocalAddressOf(NodeRange.AddressesOf(node).FirstOrDefault(IPAddress.Loopback));
-            checks.AddRange(ingresses.SelectMany(new HostChecks(local, Cluster.Ingress, services).Of));
+            checks.AddRange(routed.SelectMany(at => at.Value.SelectMany(HostChecksAt(at.Key, local, services).Of)));
+            checks.AddRange(_addresses.Of(node, state, routed.Keys));
             checks.AddRange(services.OfPorts());
             checks.AddRange(services.OfNames(node));
             checks.AddRange(OfPods(node.Name, pods));
@@ -49,6 +54,11 @@ internal sealed class MachineChecks(UpgradeLink link, IReadOnlyList<UpgradeMembe
         if (2 * lost.Length <= staying.Length) return CheckResult.Passed;
         return new($"{lost.Length} of {staying.Length} pods are no longer ready, such as {lost[0].Namespace}/{lost[0].Name}");
     }
+
+    /// <summary>A node's own call of a private Gateway's address reaches its own proxy.</summary>
+    private HostChecks HostChecksAt(string address, IPAddress local, ServiceChecks services) => address.Length == 0
+        ? new HostChecks(local, Cluster.Ingress, services)
+        : new HostChecks(IPAddress.Parse(address), new IngressPorts(80, 443), services) { Suffix = $"@{address}" };
 
     private IEnumerable<ServingCheck> OfPods(string node, Pod[] pods)
     {

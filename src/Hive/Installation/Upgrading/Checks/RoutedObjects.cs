@@ -5,16 +5,22 @@ namespace Hive.Installation.Upgrading;
 /// <summary>Reads all that the proxy serves in the form of Ingresses: those of Hive's classes, Gateways and HTTPRoutes.</summary>
 internal static class RoutedObjects
 {
-    public static async Task<Ingress[]> ListAsync(UpgradeLink link, IEnumerable<Service> services, CancellationToken cancellation)
+    /// <summary>Groups them by the addresses of private Gateways. The empty address stands for the shared ones.</summary>
+    public static async Task<Dictionary<string, Ingress[]>> ListAsync(UpgradeLink link, IngressState state, CancellationToken cancellation)
     {
-        IngressState state = IngressState.Of(services.FirstOrDefault(IngressState.IsItsService));
         Ingress[] stored = await link.ListAsync<Ingress>("/apis/networking.k8s.io/v1/ingresses", cancellation);
-        Ingress[] served = [.. stored.Select(state.Resolve).Where(HiveIngress.Serves)];
-        if (state.GatewayResources.Count == 0) return served;
+        Dictionary<string, Ingress[]> byAddress = new() { [""] = [.. stored.Select(state.Resolve).Where(HiveIngress.Serves)] };
+        if (state.GatewayResources.Count == 0) return byAddress;
 
         GatewaySource source = await ReadGatewaysAsync(link, state, cancellation);
-        ServedRoute[] routes = [.. source.RoutesIn("")];
-        return [.. served, .. DerivedIngress.ForProxy(source.GatewaysIn(""), routes), .. routes.Select(DerivedIngress.Of)];
+        ServedRoute[] all = [.. source.RoutesIn("")];
+        foreach (IGrouping<string, ServedGateway> gateways in source.GatewaysIn("").GroupBy(gateway => gateway.Address))
+        {
+            ServedRoute[] routes = [.. all.Select(route => route.At(gateways.Key)).Where(route => route.Hosts.Count > 0)];
+            IEnumerable<Ingress> derived = DerivedIngress.ForProxy(gateways, routes).Concat(routes.Select(DerivedIngress.Of));
+            byAddress[gateways.Key] = [.. byAddress.GetValueOrDefault(gateways.Key, []), .. derived];
+        }
+        return byAddress;
     }
 
     private static async Task<GatewaySource> ReadGatewaysAsync(UpgradeLink link, IngressState state, CancellationToken cancellation)

@@ -43,7 +43,9 @@ internal sealed class ServingTrial(Func<CancellationToken, Task<List<ServingChec
         _runtimes = [.. all.Where(check => check.Id.Kind == MemberChecks.RuntimeKind && served.Contains(check.Id))];
         _sinceBaseline.Restart();
         IEnumerable<string> counts = served.CountBy(id => id.Kind).Select(kind => $"{kind.Key} {kind.Value}").Order(StringComparer.Ordinal);
-        IEnumerable<string> failing = results.Keys.Except(served).Select(id => $"\nfails already: {id} ({results[id].Problem})");
+        IEnumerable<string> failing = results.Keys.Except(served)
+            .Where(id => !id.Kind.EndsWith(HostChecks.Protection, StringComparison.Ordinal))
+            .Select(id => $"\nfails already: {id} ({results[id].Problem})");
         return $"checks that pass before the upgrade: {string.Join(", ", counts)}{string.Concat(failing)}";
     }
 

@@ -46,6 +46,14 @@ internal sealed class UpgradeLink : IDisposable
         return [.. items.Select(item => HiveJson.Read<T>(HiveJson.WriteNode(item)).Value).OfType<T>()];
     }
 
+    /// <exception cref="UpgradeException">No queen has made the change.</exception>
+    public async Task CordonAsync(string node, bool isCordoned, CancellationToken cancellation)
+    {
+        var patch = new JsonObject { ["spec"] = new JsonObject { ["unschedulable"] = isCordoned } };
+        ApiAnswer answer = await _queens.PatchAsync($"/api/v1/nodes/{node}", patch, KubernetesClient.MergePatch, cancellation);
+        if (!answer.Ok) throw new UpgradeException($"`hive node {(isCordoned ? "cordon" : "uncordon")} {node}` fails: {answer.Message}");
+    }
+
     /// <summary>Asks as a drone for the names of all queens. Returns null if they are unknown.</summary>
     public async Task<string[]?> AskQueensAsync(CancellationToken cancellation)
     {

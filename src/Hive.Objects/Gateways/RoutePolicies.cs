@@ -1,0 +1,82 @@
+using System.Text.Json.Nodes;
+
+namespace Hive.Objects;
+
+/// <summary>An object that a policy names.</summary>
+/// <param name="Section">A listener of a Gateway. Empty for the whole object.</param>
+public sealed record PolicyTarget(string Kind, string Namespace, string Name, string Section = "")
+{
+    /// <summary>Stands for the target in <see cref="IngressState.Policies"/>.</summary>
+    public string Mark => GatewayApi.MarkOf(Kind, Namespace, Name, Section);
+
+    /// <summary>Stands for all objects of a namespace.</summary>
+    public static PolicyTarget AllOf(string space) => new("", space, "");
+}
+
+/// <summary>
+/// Reads the policy objects of other proxies, such as Envoy's SecurityPolicy. Hive carries none of them out.
+/// It judges by their words whether they protect their targets, as it does with annotations.
+/// </summary>
+public static class RoutePolicies
+{
+    private const string Label = "gateway.networking.k8s.io/policy";
+
+    private static readonly string[] TargetFields = ["targetRef", "targetRefs", "targetSelectors"];
+
+    /// <summary>These fields and all below them protect nothing.</summary>
+    private static readonly string[] HarmlessFields = [.. TargetFields, "cors", "accessLog", "telemetry", "clientIPDetection"];
+
+    private static readonly string[] WordsOfKinds = ["access", "auth", "backendtls", "extension", "patch", "ratelimit", "secur", "snippet"];
+
+    private static readonly string[] WordsOfFields =
+    [
+        "allowlist", "apikey", "auth", "clientvalidation", "deny", "extproc", "iprestriction", "jwt", "lua", "mtls", "oidc", "plugin",
+        "ratelimit", "rbac", "waf", "wasm", "whitelist",
+    ];
+
+    /// <summary>Not all proxies give their definitions the label.</summary>
+    public static bool IsDefinedBy(CustomResourceDefinition definition) =>
+        definition.Metadata.Labels.ContainsKey(Label) || definition.Spec.Names.Kind.EndsWith("Policy", StringComparison.Ordinal);
+
+    public static bool HasTargets(CustomObject value) => TargetFields.Any(SpecReader.Of(value).Has);
+
+    public static bool Protects(CustomObject policy)
+    {
+        string[] fields = [.. FieldsOf(policy["spec"])];
+        return fields.Length > 0 && (HasWord(policy.Kind, WordsOfKinds) || fields.Any(field => HasWord(field, WordsOfFields)));
+    }
+
+    /// <summary>Returns the Gateways, HTTPRoutes and Services of its own namespace that a policy names or selects.</summary>
+    /// <param name="scan">Gets a plural of Gateway API, and returns those objects of the policy's namespace.</param>
+    public static IEnumerable<PolicyTarget> TargetsOf(CustomObject policy, Func<string, IEnumerable<HiveObject>> scan)
+    {
+        var spec = SpecReader.Of(policy);
+        foreach (SpecReader reference in spec.Items("targetRefs").Append(spec["targetRef"]))
+        {
+            string? kind = reference.Text("kind");
+            bool isElsewhere = (reference.Text("namespace") ?? policy.Namespace) != policy.Namespace;
+            if (kind is not ("Gateway" or "HTTPRoute" or "Service") || isElsewhere) continue;
+            string section = kind == "Gateway" ? reference.Text("sectionName") ?? "" : "";
+            yield return new PolicyTarget(kind, policy.Namespace, reference.Text("name") ?? "", section);
+        }
+        foreach (SpecReader selector in spec.Items("targetSelectors").Where(one => one.Text("kind") is "Gateway" or "HTTPRoute"))
+        {
+            string kind = selector.Text("kind")!;
+            LabelQuery? query = GatewayListener.QueryOf(selector);
+            IEnumerable<HiveObject> all = scan(kind == "Gateway" ? GatewayApi.Gateways : GatewayApi.Routes);
+            foreach (HiveObject selected in all.Where(one => query?.Matches(one.Metadata.Labels) != false))
+            {
+                yield return new PolicyTarget(kind, policy.Namespace, selected.Name);
+            }
+        }
+    }
+
+    private static bool HasWord(string name, string[] words) => words.Any(word => name.Contains(word, StringComparison.OrdinalIgnoreCase));
+
+    private static IEnumerable<string> FieldsOf(JsonNode? node) => node switch
+    {
+        JsonArray items => items.SelectMany(FieldsOf),
+        JsonObject fields => fields.Where(one => !HarmlessFields.Contains(one.Key)).SelectMany(one => FieldsOf(one.Value).Append(one.Key)),
+        _ => [],
+    };
+}

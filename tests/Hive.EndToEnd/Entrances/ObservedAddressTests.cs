@@ -1,0 +1,45 @@
+using Hive.TestKit.Racks;
+using Xunit;
+
+namespace Hive.EndToEnd.Entrances;
+
+public sealed class ObservedAddressTests : HomeCluster
+{
+    [Fact]
+    public async Task Address_of_a_stranger_is_taken_only_after_the_stranger_has_gone()
+    {
+        await Site.RunAsync(Site.Client, $"ip address add {Shared}/32 dev lo");
+        await SetAsync("ingressAddress", Shared);
+        await UntilWhySaysAsync($"a machine outside the cluster answers for {Shared}");
+        Assert.Empty(HoldersOf(Shared));
+        Assert.DoesNotContain($"now answers for {Shared}", Cluster.Log, StringComparison.Ordinal);
+
+        await Site.RunAsync(Site.Client, $"ip address del {Shared}/32 dev lo");
+        await UntilAsync(FromInternet(Shared), Open, "web");
+
+        await Site.RunAsync(HoldersOf(Shared).Single(), $"nft 'add table ip wall; add chain ip wall in "
+            + $"{{ type filter hook prerouting priority raw; }}; add rule ip wall in ip daddr {Shared} drop'");
+        await UntilWhySaysAsync($"{Shared} does not serve");
+    }
+
+    [Fact]
+    public async Task With_arp_ignore_an_orderly_stop_of_the_holder_costs_no_request()
+    {
+        await Site.RunAsync(1, "sysctl -w net.ipv4.conf.all.arp_ignore=1");
+        await Site.RunAsync(2, "sysctl -w net.ipv4.conf.all.arp_ignore=2");
+        await SetAsync("ingressAddress", Shared);
+        await Cluster.KubectlAsync("cordon", SiteCluster.Drone(2));
+        await Cluster.UntilAsync(() => HoldersOf(Shared) is [1], "machine 1 holds the address");
+        await Cluster.KubectlAsync("uncordon", SiteCluster.Drone(2));
+        await Site.RunAsync(Site.Client, "ip neighbour flush all");
+        await UntilAsync(FromInternet(Shared), Open, "web");
+        Assert.Equal([1], HoldersOf(Shared));
+
+        Task<bool> stop = Cluster.TerminateAsync(SiteCluster.Drone(1));
+        while (!stop.IsCompleted) Assert.Equal("web", await FromInternet(Shared).AskAsync(Open));
+        Assert.True(await stop);
+        await Site.RunAsync(Site.Client, "ip neighbour flush all");
+        Assert.Equal("web", await FromInternet(Shared).AskAsync(Open));
+        Assert.Equal([2], HoldersOf(Shared));
+    }
+}

@@ -1,0 +1,73 @@
+using Hive.TestKit;
+using Hive.TestKit.Racks;
+using Xunit;
+
+namespace Hive.EndToEnd.Entrances;
+
+/// <summary>Three Gateways with equal listeners, written as home clusters write them. The router forwards to the one address.</summary>
+public sealed class PrivateGatewayTests : HomeCluster
+{
+    private const string Internal = "10.217.0.201", Lab = "10.217.0.202", Both = "both.test";
+
+    [Fact]
+    public async Task Each_Gateway_serves_only_at_its_address_through_a_move_and_the_loss_of_its_holder()
+    {
+        await SetAsync("ingressAddress", Shared);
+        SitePod lab = await Cluster.RunPodAsync("lab", 2);
+        await InstallGatewaysAsync();
+        await Cluster.ApplyAsync(
+            ServiceOf("lab")
+            + GatewayOf("external", $"infrastructure: {{annotations: {{lbipam.cilium.io/ips: {Shared}}}}}")
+            + GatewayOf("internal", $"infrastructure: {{annotations: {{lbipam.cilium.io/ips: {Internal}}}}}")
+            + GatewayOf("lab", $"addresses: [{{type: IPAddress, value: {Lab}}}]")
+            + RouteOf("blog", "external", "blog.test")
+            + RouteOf("home", "internal", Both)
+            + RouteOf("lab", "lab", Both, service: "lab"));
+        await CheckAsync();
+        await UntilAsync(new Entrance("a pod", lab.Place, Internal), Both, "web");
+        Assert.DoesNotContain("gateway", (await Cluster.HiveAsync("why", "-A")).All, StringComparison.OrdinalIgnoreCase);
+
+        await Cluster.KubectlAsync("cordon", SiteCluster.Drone(2));
+        await Cluster.UntilAsync(() => HoldersOf(Internal) is [1] && HoldersOf(Lab) is [1], "the addresses move");
+        await Cluster.KubectlAsync("uncordon", SiteCluster.Drone(2));
+        await CheckAsync();
+
+        await Site.PlugAsync(1, isPlugged: false);
+        await CheckAsync();
+    }
+
+    [Fact]
+    public async Task Gateways_that_share_addresses_get_a_warning_until_each_says_what_it_is()
+    {
+        await SetAsync("ingressAddress", Shared);
+        await InstallGatewaysAsync();
+        await Cluster.ApplyAsync(GatewayOf("external", $"addresses: [{{value: {Shared}}}]"));
+        await Cluster.Client.UntilSaysAsync("/apis/gateway.networking.k8s.io/v1/namespaces/default/gateways/external", "Programmed");
+
+        ToolResult shared = await Cluster.TryKubectlAsync(GatewayOf("internal") + RouteOf("home", "internal", Both), "apply", "-f", "-");
+        Assert.Contains("can ask for the hosts of both", shared.Must().All, StringComparison.Ordinal);
+        await UntilWhySaysAsync("is not private");
+        await UntilAsync(FromInternet(Shared), Both, "web");
+
+        ToolResult annotated = await Cluster.TryKubectlAsync(
+            null, "annotate", "gateway", "internal", "nginx.ingress.kubernetes.io/whitelist-source-range=10.217.0.0/24");
+        Assert.DoesNotContain("Warning", annotated.Must().All, StringComparison.Ordinal);
+        await UntilAsync(FromInternet(Shared), Both, "403");
+        await UntilAsync(new Entrance("a caller at home", Router, Shared), Both, "web");
+    }
+
+    private static string GatewayOf(string name, string more = "") =>
+        Gateways("Gateway", $"name: {name}", $"gatewayClassName: hive, listeners: [{{name: http, protocol: HTTP, port: 80}}], {more}");
+
+    private async Task CheckAsync()
+    {
+        Entrance AtHome(string address) => new($"a caller at {address}", Router, address);
+
+        await UntilAsync(AtHome(Internal), Both, "web");
+        await UntilAsync(AtHome(Lab), Both, "lab");
+        await UntilAsync(FromInternet(Shared), "blog.test", "web");
+        Assert.Equal("404", await FromInternet(Shared).AskAsync(Both));
+        Assert.Equal("404", await AtHome(Site.Address(2)).AskAsync(Both));
+        Assert.Equal("404", await AtHome(Internal).AskAsync(Open));
+    }
+}
