@@ -44,7 +44,12 @@ public sealed class GatewayWarnings : IAdmissionRule
         var definition = call.Cluster.Find<CustomResourceDefinition>("", $"{call.Kind.Plural}.{call.Kind.Group}");
         if (definition is null || !RoutePolicies.IsDefinedBy(definition)) yield break;
 
+        // An unchanged policy closes no route that is tolerated.
+        if (call.Old?.Metadata.Generation == policy.Metadata.Generation) yield break;
         GatewaySource source = ClusterGateways.Of(call.Cluster);
+        if (source.State.GatewayClasses.Count == 0) yield break;
+        if (RoutePolicies.HasForeignTarget(policy)) yield return "Hive serves its targets in other namespaces without this policy";
+
         CustomObject[] gateways = [.. source.GatewaysIn(policy.Namespace).Select(one => one.Source)];
         ServedRoute[] routes = [.. source.RoutesIn(policy.Namespace)];
         bool IsServed(PolicyTarget target) => target.Kind switch
@@ -57,7 +62,8 @@ public sealed class GatewayWarnings : IAdmissionRule
 
         if (RoutePolicies.TargetsOf(policy, Scan).FirstOrDefault(IsServed) is not { } served) yield break;
         yield return RoutePolicies.Protects(policy)
-            ? $"Hive cannot give this protection, so the requests for the {served.Kind} {served.Name} get 503"
+            ? FindEarlierProxy(call.Cluster)
+                ?? $"Hive cannot give this protection, so the requests for the {served.Kind} {served.Name} get 503"
             : $"Hive serves the {served.Kind} {served.Name} without this policy";
     }
 

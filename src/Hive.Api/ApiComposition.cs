@@ -122,7 +122,7 @@ internal sealed class ApiComposition : IAsyncDisposable
         new TimelineEndpoint(Queen, Storage, Options.Timeline, _features.Timeline, _server.Authorizer, Time),
         new UndoEndpoint(Queen, Storage, Store, _server.Served, _server.Authorizer, Options),
         new EncryptionEndpoint(Queen, Options.Storage, Options.KeyFile, new SecretRewriter(Store, Options.Storage), Options.Timeline),
-        new SettingsEndpoint(Store, Storage, Limits, ServiceRange.Dns(Options.ServiceRanges.Primary)),
+        new SettingsEndpoint(Store, Storage, _server.Served, Limits, ServiceRange.Dns(Options.ServiceRanges.Primary)),
         new TaskEndpoint(Queen, Store, Limits, Time),
         .. Options.Rehearsals is { } rehearsals
             ? [new BranchEndpoint(Queen, Store, _branches, rehearsals, _server.Authorizer, _features.Sights, Options)]

@@ -61,6 +61,7 @@ internal static class RuleCatalog
         IngressRule.Examine,
         IngressFlawRule.Examine,
         GatewayRule.Examine,
+        IngressAddressRule.Examine,
         FailingRouteRule.Examine,
         AutoscalerRule.Examine,
         BudgetRule.Examine,

@@ -113,9 +113,13 @@ public sealed class GatewayStatusTests
     [InlineData("addresses: [{value: 192.168.1.201}]", "Accepted !Pending")]
     [InlineData("addresses: [{value: 192.168.1.201}, {value: 192.168.1.202}]", "!UnsupportedAddress !Invalid")]
     [InlineData("infrastructure: {labels: {pool: private}}", "!Invalid !Invalid")]
-    public void Private_Gateway_without_a_usable_address_gets_none_of_the_shared_ones(string spec, string reasons)
+    [InlineData("addresses: [{type: IPAddress, value: ''}]", "!UnsupportedAddress !Invalid")]
+    [InlineData("", "!Invalid !Invalid", "metallb.io/address-pool: lan-pool")]
+    [InlineData("", "!Invalid !Invalid", "service.beta.kubernetes.io/aws-load-balancer-internal: 'true'")]
+    public void Private_Gateway_without_a_usable_address_gets_none_of_the_shared_ones(string spec, string reasons, string annotations = "")
     {
-        Put("Gateway", $"gatewayClassName: a, listeners: [{{name: a, {Http}}}], {spec}");
+        _cluster.Settle();
+        Put("Gateway", $"gatewayClassName: a, listeners: [{{name: a, {Http}}}], {spec}", annotations: annotations);
         Assert.Equal(reasons, Reasons(StatusOf("Gateway")));
         Assert.Empty(StatusOf("Gateway").Items("addresses"));
     }

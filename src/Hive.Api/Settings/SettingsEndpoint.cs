@@ -15,7 +15,8 @@ namespace Hive.Api.Settings;
 /// which null restores a default, and changes all of them or none. Both methods answer with
 /// <c>chosen</c>, the settings that were set, and <c>problems</c>.
 /// </summary>
-public sealed class SettingsEndpoint(StoreClient store, ObjectStorage storage, ApiLimits limits, IPAddress clusterDns) : IEndpoint
+public sealed class SettingsEndpoint(
+    StoreClient store, ObjectStorage storage, ServedResources served, ApiLimits limits, IPAddress clusterDns) : IEndpoint
 {
     public const string Path = ClusterSettings.Route;
 
@@ -54,7 +55,7 @@ public sealed class SettingsEndpoint(StoreClient store, ObjectStorage storage, A
             }
             if (!Changed(settings, changes).TryGet(out settings, out error)) return error;
             string? address = changes.FindLast(change => change.Setting == SettingTable.IngressAddress).Text;
-            string? conflict = address is null or "" ? null : AddressUse.FindConflict(storage, at, address);
+            string? conflict = address is null or "" ? null : AddressUse.FindConflict(storage, served.Current, at, address);
             if (conflict is not null) return StatusErrors.BadRequest(conflict);
             var write = new TxnOperation(
                 [ObjectStorage.Unchanged(HiveKeys.Settings, at.Get(StoredSettings.Key)?.ModRevision ?? Revision.Zero)],

@@ -15,6 +15,9 @@ public sealed class StoredRoutes(ObjectStorage storage, ResourceCatalog kinds, S
     /// <summary>All that hold hosts and may get certificates.</summary>
     public Ingress[] ForCertificates() => [.. IngressesIn(""), .. DerivedIngress.ForCertificates(Gateways)];
 
+    /// <summary>The Gateways of Hive's classes.</summary>
+    public IEnumerable<ServedGateway> ListGateways() => Gateways.GatewaysIn("");
+
     /// <summary>True if the nodes need this Secret for a certificate or for passwords.</summary>
     public bool Need(string space, string secret) =>
         IngressesIn(space).Any(ingress => HiveIngress.Needs(ingress, secret))

@@ -64,7 +64,7 @@ internal static class GatewayRule
         else if (gateway?.FindExposure(all) is { } exposure)
         {
             string remedy = $"{ServedGateway.HowToKeepPrivate}. Give a public one the address of the setting ingressAddress.";
-            var finding = new Finding("gateway-exposed", exposure, remedy) { Key = "shared", Severity = Severity.Warning, Fades = true };
+            var finding = new Finding("gateway-exposed", exposure, remedy) { Key = "shared", Severity = Severity.Warning };
             yield return new Trouble(cluster.NameOf(value), "is not private", finding);
         }
     }

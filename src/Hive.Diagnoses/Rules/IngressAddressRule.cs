@@ -13,18 +13,30 @@ internal static class IngressAddressRule
     public static IEnumerable<Trouble> Examine(ClusterView cluster)
     {
         IngressState state = cluster.IngressState;
-        if (cluster.IsPlan || !state.Addresses.Any()) yield break;
+        if (cluster.IsPlan || state.Address.Length == 0) yield break;
         if (cluster.Find<Service>(IngressState.Namespace, IngressState.ServiceName) is not { } service) yield break;
-        if (state is { Address.Length: > 0, Holders.Count: 0 } && cluster.IngressNodes.Any(HiveIngress.IsServing))
+        if (state.Holders.Count == 0 && cluster.IngressNodes.Any(HiveIngress.IsServing))
         {
             var finding = new Finding(Rule, $"no node can answer for {state.Address}", Remedy);
             yield return new Trouble(cluster.NameOf(service), "the address of all sites does not answer", finding);
         }
-        foreach (MovingAddress moving in state.Addresses)
+        if (FindFault(cluster, Rule, state.Address) is { } fault)
         {
-            if (FindFault(cluster, Rule, moving.Address) is not { } finding) continue;
-            string whose = moving.Address == state.Address ? "all sites" : "a private Gateway";
-            yield return new Trouble(cluster.NameOf(service), $"the address of {whose} does not work", finding);
+            yield return new Trouble(cluster.NameOf(service), "the address of all sites does not work", fault);
+        }
+    }
+
+    /// <summary>The address of a private Gateway is a trouble of that Gateway, and affects its routes.</summary>
+    public static IEnumerable<Trouble> Examine(NamespaceView space)
+    {
+        ClusterView cluster = space.Cluster;
+        if (cluster.IngressState.GatewayAddresses.Count == 0) yield break;
+        foreach (ServedGateway gateway in cluster.Derived.Gateways.Where(one => one.Source.Namespace == space.Name))
+        {
+            ObjectName name = cluster.NameOf(gateway.Source);
+            if (!cluster.MayRead(name) || FindFault(cluster, Rule, gateway.Address) is not { } fault) continue;
+            IEnumerable<ObjectName> routes = cluster.Derived.RoutesAt(gateway).Select(cluster.NameOf).Where(cluster.MayRead);
+            yield return new Trouble(name, "has an address that does not work", fault) { Affected = [.. routes] };
         }
     }
 

@@ -13,6 +13,10 @@ internal sealed class DerivedIngresses(ClusterView cluster, IObjectSource source
     /// <summary>The Gateways of all namespaces. The caller may not read them all, so they must not be named.</summary>
     public IReadOnlyList<ServedGateway> Gateways => field ??= [.. _gateways.GatewaysIn("")];
 
+    /// <summary>The routes that are served at a Gateway's address. The caller must check its rights to each.</summary>
+    public IEnumerable<CustomObject> RoutesAt(ServedGateway gateway) =>
+        _gateways.RoutesIn("").Where(route => route.At(gateway.Address).Hosts.Count > 0).Select(route => route.Source);
+
     public IReadOnlyDictionary<string, Ingress> In(string space)
     {
         if (_bySpace.TryGetValue(space, out var known)) return known;

@@ -24,7 +24,7 @@ internal struct RetryRule(string method, int pods)
         var unanswered = failure?.InnerException as UnansweredException;
         if (!hasNotArrived && (unanswered is null || !IsIdempotent(method))) return false;
 
-        // As in nginx, the end of a connection that has served before does not count against its pod.
+        // As in nginx, the end of a connection that has served before does not use up an attempt.
         if (unanswered is { WasReused: true } && _staleConnections < MostStaleConnections) _staleConnections++;
         _attempts++;
         return _attempts - _staleConnections < pods;

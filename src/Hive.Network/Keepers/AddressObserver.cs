@@ -24,8 +24,10 @@ internal sealed class AddressObserver(NetworkView view, SegmentProbe probe, Func
 
     public async Task LookAsync(CancellationToken cancellation)
     {
-        IPAddress[] ofProxy = [.. view.IngressState.Addresses.Where(one => one.Holders.Contains(self))
-            .Select(one => AddressText.Address(one.Address)).OfType<IPAddress>()];
+        IngressState state = view.IngressState;
+        IEnumerable<MovingAddress> watched = state.Addresses.Where(one => one.Holders.Contains(self))
+            .Concat(state.GatewayAddresses.Where(one => one.Holders.Count == 0));
+        IPAddress[] ofProxy = [.. watched.Select(one => AddressText.Address(one.Address)).OfType<IPAddress>()];
         IEnumerable<IPAddress> ofBalancers = AnnouncementRule.WatchedBy(self, view.Services.All(), view.Slices.All(), view.Nodes.All());
         ArpQuestion[] questions = [.. ofProxy.Union(ofBalancers).Select(address => new ArpQuestion(address))];
         Dictionary<IPAddress, ArpAnswers> answers = await probe.AskAsync(questions, onlyOnSegment: true, cancellation);

@@ -9,10 +9,9 @@ using Hive.Platform.Netlink;
 namespace Hive.Network.LoadBalancers;
 
 /// <summary>
-/// Makes this machine answer for the addresses of load balancers. The addresses are added to the
-/// loopback interface, and the kernel then answers ARP requests for them on all other interfaces.
-/// The rules for Services, which exist on every node, forward the packets to pods. The addresses
-/// stay when the drone stops, like pods and Services.
+/// Makes this machine answer for the addresses of load balancers or of the proxy. They are added to the
+/// loopback interface, unless <see cref="Homes"/> names another one, and the kernel then answers ARP for them.
+/// The rules for Services forward the packets. Addresses without a lease stay when the drone stops.
 /// </summary>
 internal sealed class AddressAnnouncer(NodeNames names, IPAddress node, Repairs? repairs = null) : IDisposable
 {
@@ -90,6 +89,12 @@ internal sealed class AddressAnnouncer(NodeNames names, IPAddress node, Repairs?
         }
     }
 
+    /// <summary>The next turns of <see cref="Repeat"/> announce the addresses.</summary>
+    public void AnnounceSoon()
+    {
+        lock (_gate) _rhythm.Restart();
+    }
+
     public void Dispose() => _kernel.Dispose();
 
     private (IPAddress Address, bool IsOurs, int Link)[] ListOwn() => [.. RouteRequests.ListAddresses(_kernel, Label).Where(a => a.IsOurs)];
@@ -108,6 +113,8 @@ internal sealed class AddressAnnouncer(NodeNames names, IPAddress node, Repairs?
             }
             foreach ((IPAddress taken, Attachment? home) in homes.Where(one => LeaseSeconds is not null || !present.Contains(one.Key)))
             {
+                // With a prefix on loopback, this machine would answer for the whole network.
+                Invariant.Check(home?.Link != KernelPass.Loopback);
                 _kernel.Send(RouteRequests.AddAddress(home?.Link ?? KernelPass.Loopback, taken, Label, home?.PrefixLength, LeaseSeconds));
                 if (present.Contains(taken)) continue;
                 _rhythm.Restart();
@@ -155,6 +162,7 @@ internal sealed class AddressAnnouncer(NodeNames names, IPAddress node, Repairs?
         {
             int ofAll = int.Parse(SystemFile.ReadText(OfAll), CultureInfo.InvariantCulture);
             IEnumerable<KernelLink> strict = LinkRequests.List(kernel)
+                .Where(link => link.Index != KernelPass.Loopback)
                 .Where(link => Math.Max(ofAll, link.Options.ElementAtOrDefault(ArpIgnore - 1)) is 1 or 2);
             return [.. strict.Select(link => link.Index)];
         }

@@ -37,7 +37,10 @@ internal sealed class Interfaces
         {
             IPInterfaceProperties properties = card.GetIPProperties();
             UnicastIPAddressInformation[] own = [.. properties.UnicastAddresses.Where(IsOfNetwork)];
-            int? prefixLength = own.FirstOrDefault(one => IsOnSegment(one, address))?.PrefixLength;
+
+            // .NET lists an address under the interface that its label names, which is loopback for all of Hive's.
+            bool hasSegment = card.NetworkInterfaceType != NetworkInterfaceType.Loopback;
+            int? prefixLength = own.FirstOrDefault(one => hasSegment && IsOnSegment(one, address))?.PrefixLength;
             if (prefixLength is null && !own.Any(one => one.Address.Equals(node))) continue;
             bool isUp = card.OperationalStatus != OperationalStatus.Down;
             yield return new Attachment(address, properties.GetIPv4Properties().Index, card.GetPhysicalAddress(), isUp, prefixLength);

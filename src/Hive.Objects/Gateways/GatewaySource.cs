@@ -16,8 +16,8 @@ public sealed class GatewaySource(
 
     private HashSet<string> Tolerated => field ??= [.. state.Tolerated ?? []];
 
-    private ILookup<string, string> Policies => field ??=
-        state.Policies.Select(entry => entry.Split('=')).ToLookup(sides => sides[0], sides => sides[^1]);
+    private ILookup<string, PolicyEntry> Policies => field ??=
+        state.Policies.Select(PolicyEntry.Read).OfType<PolicyEntry>().ToLookup(entry => entry.TargetMark);
 
     /// <summary>Reads from a store whose kinds are in a catalogue.</summary>
     public static GatewaySource Of(
@@ -57,11 +57,16 @@ public sealed class GatewaySource(
 
     internal bool Tolerates(string mark) => state.Tolerated is null || Tolerated.Contains(mark);
 
-    /// <summary>Names the policy objects that ask for protection of a target.</summary>
-    internal IEnumerable<string> PoliciesOf(PolicyTarget target) => state.Policies.Count == 0
-        ? []
-        : Policies[target.Mark].Concat(Policies[PolicyTarget.AllOf(target.Namespace).Mark])
-            .Select(kind => $"the {kind} of the {target.Kind} {target.Name}");
+    /// <summary>Returns what the policy objects of some targets ask for.</summary>
+    internal RouteProtection ProtectionOf(IEnumerable<PolicyTarget> targets)
+    {
+        if (state.Policies.Count == 0) return RouteProtection.None;
+        var found =
+            from target in targets
+            from policy in Policies[target.Mark].Concat(Policies[PolicyTarget.AllOf(target.Namespace).Mark])
+            select (Text: $"the {policy.Kind} of the {target.Kind} {target.Name}", policy.Version);
+        return new RouteProtection { Unmet = [.. found.Select(one => one.Text)], PolicyVersions = [.. found.Select(one => one.Version)] };
+    }
 
     internal ServedGateway? FindGateway(string space, string name)
     {

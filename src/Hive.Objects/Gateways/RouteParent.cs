@@ -24,10 +24,10 @@ public sealed record RouteParent(SpecReader Reference, IReadOnlyList<GatewayList
         if (Listeners is not [{ Gateway: var gateway }, ..]) return this;
         var whole = new PolicyTarget("Gateway", gateway.Source.Namespace, gateway.Source.Name);
         IEnumerable<PolicyTarget> targets = Listeners.Select(listener => whole with { Section = listener.Name }).Append(whole);
-        RouteProtection all = own.And(gateway.Protection).And(new RouteProtection { Unmet = [.. targets.SelectMany(source.PoliciesOf)] });
+        RouteProtection all = own.And(gateway.Protection).And(source.ProtectionOf(targets));
         if (all.Unmet.IsEmpty) return all.HasRanges ? this with { Protection = all } : this;
 
-        string mark = GatewayApi.MarkOf(route, [gateway.Source.Metadata.Uid, .. all.Unmet]);
+        string mark = GatewayApi.MarkOf(route, [gateway.Source.Metadata.Uid, .. all.Unmet, .. all.PolicyVersions]);
         bool couldBeServedBefore = gateway is { Address.Length: 0, Problem: null };
         if (!couldBeServedBefore) return this with { Protection = all };
         return this with { Protection = all with { IsTolerated = source.Tolerates(mark) }, ToleranceMark = mark };

@@ -13,6 +13,18 @@ public sealed record PolicyTarget(string Kind, string Namespace, string Name, st
     public static PolicyTarget AllOf(string space) => new("", space, "");
 }
 
+/// <summary>One target of one policy object, as <see cref="IngressState.Policies"/> has it.</summary>
+/// <param name="Version">Changes with the policy's spec.</param>
+public sealed record PolicyEntry(string TargetMark, string Kind, string Version)
+{
+    public static PolicyEntry Of(PolicyTarget target, CustomObject policy) => new(target.Mark, policy.Kind, GatewayApi.MarkOf(policy));
+
+    /// <summary>Reads the form of <see cref="ToString"/>. Returns null if the text is malformed.</summary>
+    public static PolicyEntry? Read(string text) => text.Split('=') is [var mark, var kind, var version] ? new(mark, kind, version) : null;
+
+    public override string ToString() => $"{TargetMark}={Kind}={Version}";
+}
+
 /// <summary>
 /// Reads the policy objects of other proxies, such as Envoy's SecurityPolicy. Hive carries none of them out.
 /// It judges by their words whether they protect their targets, as it does with annotations.
@@ -39,6 +51,14 @@ public static class RoutePolicies
         definition.Metadata.Labels.ContainsKey(Label) || definition.Spec.Names.Kind.EndsWith("Policy", StringComparison.Ordinal);
 
     public static bool HasTargets(CustomObject value) => TargetFields.Any(SpecReader.Of(value).Has);
+
+    /// <summary>True if the policy names a target outside its own namespace. Another namespace must not be able to close a route.</summary>
+    public static bool HasForeignTarget(CustomObject policy)
+    {
+        var spec = SpecReader.Of(policy);
+        IEnumerable<SpecReader> references = spec.Items("targetRefs").Append(spec["targetRef"]);
+        return references.Any(one => (one.Text("namespace") ?? policy.Namespace) != policy.Namespace);
+    }
 
     public static bool Protects(CustomObject policy)
     {

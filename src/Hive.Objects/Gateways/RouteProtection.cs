@@ -20,6 +20,9 @@ public sealed record RouteProtection
     /// <summary>The protections that Hive cannot give, in words.</summary>
     public ImmutableArray<string> Unmet { get; init; } = [];
 
+    /// <summary>The <see cref="PolicyEntry.Version"/> of each policy object among <see cref="Unmet"/>.</summary>
+    internal ImmutableArray<string> PolicyVersions { get; init; } = [];
+
     /// <summary>True if the route is served in spite of <see cref="Unmet"/>, because version 0.3.0 has served it as it is.</summary>
     public bool IsTolerated { get; init; }
 
@@ -54,7 +57,13 @@ public sealed record RouteProtection
         ImmutableArray<IPNetwork> allowed = Allowed.IsEmpty ? other.Allowed : other.Allowed.IsEmpty ? Allowed : Common(other.Allowed);
         bool admitsNobody = allowed.IsEmpty && !Allowed.IsEmpty;
         ImmutableArray<IPNetwork> denied = admitsNobody ? Everywhere : [.. Denied, .. other.Denied];
-        return new RouteProtection { Allowed = allowed, Denied = denied, Unmet = [.. Unmet.Union(other.Unmet)] };
+        return new RouteProtection
+        {
+            Allowed = allowed,
+            Denied = denied,
+            Unmet = [.. Unmet.Union(other.Unmet)],
+            PolicyVersions = [.. PolicyVersions.Union(other.PolicyVersions)],
+        };
     }
 
     /// <summary>Two ranges are either apart, or one lies inside the other.</summary>

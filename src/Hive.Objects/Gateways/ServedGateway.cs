@@ -10,16 +10,17 @@ public sealed class ServedGateway
     internal ServedGateway(CustomObject gateway, GatewaySource source)
     {
         var spec = SpecReader.Of(gateway);
-        StringMap annotations = AnnotationsOf(gateway);
-        var named = GatewayAddress.Of(spec, annotations);
+        (StringMap own, StringMap ofInfrastructure) = (gateway.Metadata.Annotations, InfrastructureOf(spec));
+        var named = GatewayAddress.Of(spec, [.. own, .. ofInfrastructure]);
+        string name = $"the Gateway {gateway.Name}";
         Source = gateway;
-        Protection = RouteProtection.Of(annotations, $"the Gateway {gateway.Name}");
+        Protection = RouteProtection.Of(own, name).And(RouteProtection.Of(ofInfrastructure, name));
         NamesSharedAddress = named.Address.Length > 0 && named.Address == source.State.Address;
 
         // Version 0.3.0 has refused the fields that name an address, but has ignored the Gateway's own annotations.
-        bool isOnlyAnnotated = spec.FindUnknown("gatewayClassName", "listeners") is null;
+        bool wasServedBefore = spec.FindUnknown("gatewayClassName", "listeners") is null;
         bool asksForAddress = named.Problem is not null || (named.Address.Length > 0 && !NamesSharedAddress);
-        if (isOnlyAnnotated && asksForAddress) ToleranceMark = GatewayApi.MarkOf(gateway, named.Address);
+        if (wasServedBefore && asksForAddress) ToleranceMark = GatewayApi.MarkOf(gateway, named.Address);
         IsTolerated = ToleranceMark is not null && source.Tolerates(ToleranceMark);
 
         Address = asksForAddress && !IsTolerated ? named.Address : "";
@@ -69,15 +70,11 @@ public sealed class ServedGateway
 
     private bool IsSame(ServedGateway other) => other.Source.Namespace == Source.Namespace && other.Source.Name == Source.Name;
 
-    /// <summary>Its own annotations, and those that other controllers give to its load balancer.</summary>
-    private static StringMap AnnotationsOf(CustomObject gateway)
+    /// <summary>Returns the annotations that other controllers give to a Gateway's load balancer.</summary>
+    private static StringMap InfrastructureOf(SpecReader spec)
     {
-        StringMap annotations = gateway.Metadata.Annotations;
-        foreach ((string key, JsonNode? value) in SpecReader.Of(gateway)["infrastructure"]["annotations"].Node as JsonObject ?? [])
-        {
-            annotations = annotations.With(key, $"{value}");
-        }
-        return annotations;
+        JsonObject annotations = spec["infrastructure"]["annotations"].Node as JsonObject ?? [];
+        return StringMap.FromPairs(annotations.Select(one => KeyValuePair.Create(one.Key, $"{one.Value}")));
     }
 
     private static GatewayProblem? ProblemOf(SpecReader spec)

@@ -57,8 +57,7 @@ public sealed record ServedRoute(
         IEnumerable<PolicyTarget> targets = rules.SelectMany(rule => rule.Backends)
             .Select(backend => new PolicyTarget("Service", backend.Namespace, backend.Service))
             .Prepend(new PolicyTarget("HTTPRoute", route.Namespace, route.Name));
-        var ofPolicies = new RouteProtection { Unmet = [.. targets.SelectMany(source.PoliciesOf)] };
-        return RouteProtection.Of(route.Metadata.Annotations, "the route").And(ofPolicies);
+        return RouteProtection.Of(route.Metadata.Annotations, "the route").And(source.ProtectionOf(targets));
     }
 
     private static RouteHost[] HostsOf(string[] names, RouteParent[] parents, Func<GatewayListener, bool> counts) =>

@@ -47,8 +47,8 @@ public sealed record IngressState
         Address.Length == 0 ? GatewayAddresses : GatewayAddresses.Prepend(new(Address, Holders, FormerHolder));
 
     /// <summary>
-    /// The targets of policy objects that protect, each as <c>MARK=KIND</c>. Drones may not read those
-    /// objects. See <see cref="PolicyTarget.Mark"/>.
+    /// The targets of policy objects that protect, each as a <see cref="PolicyEntry"/>.
+    /// Drones may not read those objects.
     /// </summary>
     public IReadOnlyList<string> Policies { get; init; } = [];
 

@@ -19,13 +19,17 @@ internal sealed record Entrance(string Name, string Place, string Address, int P
     /// <summary>The visitor for whom a trusted proxy calls.</summary>
     public string? Visitor { get; init; }
 
+    /// <summary>The last answer in full, or the error.</summary>
+    public string LastAnswer { get; private set; } = "";
+
     /// <summary>Returns the name of the pod that answers, the status of a refusal, or <see cref="NoAnswer"/>.</summary>
     public Task<string> AskAsync(string host) => Task.Factory.StartNew(
         () => Read(Inside.Run(Place, () => Exchange(host))),
         CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    private static string Read(string answer)
+    private string Read(string answer)
     {
+        LastAnswer = answer;
         if (answer.Split("\r\n\r\n", 2) is not [var head, var body] || head.Split(' ') is not [_, var status, ..]) return NoAnswer;
         return status == "200" ? body.Trim() : status;
     }

@@ -1,3 +1,4 @@
+using Hive.TestKit;
 using Hive.TestKit.Racks;
 using Xunit;
 
@@ -17,8 +18,10 @@ public sealed class ObservedAddressTests : HomeCluster
         await Site.RunAsync(Site.Client, $"ip address del {Shared}/32 dev lo");
         await UntilAsync(FromInternet(Shared), Open, "web");
 
-        await Site.RunAsync(HoldersOf(Shared).Single(), $"nft 'add table ip wall; add chain ip wall in "
-            + $"{{ type filter hook prerouting priority raw; }}; add rule ip wall in ip daddr {Shared} drop'");
+        string wall = "nft 'add table ip wall; add chain ip wall in { type filter hook prerouting priority raw; }; "
+            + $"add rule ip wall in ip daddr {Shared} drop'";
+        await Site.RunAsync(1, wall);
+        await Site.RunAsync(2, wall);
         await UntilWhySaysAsync($"{Shared} does not serve");
     }
 
@@ -31,12 +34,21 @@ public sealed class ObservedAddressTests : HomeCluster
         await Cluster.KubectlAsync("cordon", SiteCluster.Drone(2));
         await Cluster.UntilAsync(() => HoldersOf(Shared) is [1], "machine 1 holds the address");
         await Cluster.KubectlAsync("uncordon", SiteCluster.Drone(2));
+        await Cluster.Client.UntilSaysAsync("/api/v1/namespaces/kube-system/services/hive-ingress", "drone-1,drone-2");
         await Site.RunAsync(Site.Client, "ip neighbour flush all");
         await UntilAsync(FromInternet(Shared), Open, "web");
-        Assert.Equal([1], HoldersOf(Shared));
+        await Cluster.UntilAsync(() => HoldersOf(Shared) is [1], "only machine 1 holds the address");
+
+        string renewals = await Site.RunAsync(1, "timeout 60 ip -4 -oneline monitor address | head -n 3");
+        Assert.Equal(3, renewals.Split('\n').Count(line => line.Contains($"{Shared}/24", StringComparison.Ordinal)));
+        Assert.DoesNotContain(": lo ", renewals, StringComparison.Ordinal);
 
         Task<bool> stop = Cluster.TerminateAsync(SiteCluster.Drone(1));
-        while (!stop.IsCompleted) Assert.Equal("web", await FromInternet(Shared).AskAsync(Open));
+        Entrance visitor = FromInternet(Shared);
+        while (!stop.IsCompleted)
+        {
+            Assert.True(await visitor.AskAsync(Open) == "web", $"{DateTime.UtcNow:O} {visitor.LastAnswer}\n{Cluster.Log}");
+        }
         Assert.True(await stop);
         await Site.RunAsync(Site.Client, "ip neighbour flush all");
         Assert.Equal("web", await FromInternet(Shared).AskAsync(Open));

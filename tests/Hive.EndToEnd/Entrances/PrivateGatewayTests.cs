@@ -27,6 +27,9 @@ public sealed class PrivateGatewayTests : HomeCluster
         await UntilAsync(new Entrance("a pod", lab.Place, Internal), Both, "web");
         Assert.DoesNotContain("gateway", (await Cluster.HiveAsync("why", "-A")).All, StringComparison.OrdinalIgnoreCase);
 
+        (await Cluster.HiveAsync("config", "set", "ingressAddress", "10.217.0.210")).MustFail("external names the present address");
+        (await Cluster.HiveAsync("config", "set", "ingressAddress", Lab)).MustFail("the Gateway default/");
+
         await Cluster.KubectlAsync("cordon", SiteCluster.Drone(2));
         await Cluster.UntilAsync(() => HoldersOf(Internal) is [1] && HoldersOf(Lab) is [1], "the addresses move");
         await Cluster.KubectlAsync("uncordon", SiteCluster.Drone(2));
@@ -54,6 +57,23 @@ public sealed class PrivateGatewayTests : HomeCluster
         Assert.DoesNotContain("Warning", annotated.Must().All, StringComparison.Ordinal);
         await UntilAsync(FromInternet(Shared), Both, "403");
         await UntilAsync(new Entrance("a caller at home", Router, Shared), Both, "web");
+    }
+
+    [Fact]
+    public async Task Gateway_is_not_ready_while_a_stranger_has_its_address()
+    {
+        await Site.RunAsync(Site.Client, $"ip address add {Internal}/32 dev lo");
+        await InstallGatewaysAsync();
+        string file = Path.Combine(Cluster.Folder, "internal.yaml");
+        string gateway = GatewayOf("internal", $"addresses: [{{value: {Internal}}}]");
+        await File.WriteAllTextAsync(file, gateway + RouteOf("home", "internal", Both));
+
+        (await Cluster.HiveAsync("apply", "-f", file, "--wait", "--timeout", "8s")).MustFail("internal");
+        await UntilWhySaysAsync($"a machine outside the cluster answers for {Internal}");
+        Assert.Contains("outside the cluster", (await Cluster.HiveAsync("why", "httproute/home")).All, StringComparison.Ordinal);
+
+        await Site.RunAsync(Site.Client, $"ip address del {Internal}/32 dev lo");
+        await UntilAsync(new Entrance("a caller at home", Router, Internal), Both, "web");
     }
 
     private static string GatewayOf(string name, string more = "") =>

@@ -75,12 +75,12 @@ internal sealed class GatewayDecisions(IView view)
             from policy in view.AllOf(definition.Key.Name).Select(one => one.Object).OfType<CustomObject>()
             where policy.Namespace.Length > 0 && RoutePolicies.HasTargets(policy) && RoutePolicies.Protects(policy)
             from target in RoutePolicies.TargetsOf(policy, plural => Scan(plural, policy.Namespace))
-            select (Target: target, policy.Kind);
-        foreach (var ofNamespace in targets.Distinct().GroupBy(one => one.Target.Namespace))
+            select (Target: target, Policy: policy);
+        foreach (var ofNamespace in targets.GroupBy(one => one.Target.Namespace, one => PolicyEntry.Of(one.Target, one.Policy)))
         {
-            bool isTooMany = ofNamespace.Count() > MostTargetsInNamespace;
-            var listed = isTooMany ? [(PolicyTarget.AllOf(ofNamespace.Key), ofNamespace.First().Kind)] : ofNamespace.ToArray();
-            foreach ((PolicyTarget target, string kind) in listed) yield return $"{target.Mark}={kind}";
+            PolicyEntry[] entries = [.. ofNamespace.Distinct()];
+            if (entries.Length > MostTargetsInNamespace) entries = [new(PolicyTarget.AllOf(ofNamespace.Key).Mark, entries[0].Kind, "")];
+            foreach (PolicyEntry entry in entries) yield return entry.ToString();
         }
     }
 }

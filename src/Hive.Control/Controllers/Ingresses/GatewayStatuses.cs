@@ -103,7 +103,8 @@ internal sealed class GatewayStatuses(IView view, ServedRoute[] routes, Time now
         }
         return new("Pending", granted is null
             ? $"{address} waits for its turn. Gateways can have {GatewayDecisions.MostAddresses} addresses"
-            : $"no node can answer for {address}. It must lie in the nodes' own network, and drones need version 0.4.0 or later, and root");
+            : $"no node can answer for {address}. It must be a free address of the nodes' own network. "
+                + "Drones need version 0.4.0 or later, and root");
     }
 
     private JsonObject OfListener(GatewayListener listener)

@@ -100,7 +100,9 @@ internal sealed class AddressHoldings(string self, Func<IPAddress, bool> kernelH
     {
         if (!_facts.HasLetGo && !holding.Rule.NeedsProbe(holding.Place, _facts.HasSession)) return null;
         if (holding is { Place: 0, Rule.IsConfirmed: false }) return new(holding.Address, ArpQuestion.BeforeTaking);
-        if (holding is not { Rule.Holds: false, Answers: { Members: [var holder], Strangers: [] } }) return new(holding.Address);
-        return new(holding.Address, To: hardwareOf(holder) is [var only] ? only : null);
+
+        bool knowsHolder = !holding.Rule.Holds && holding.Answers is { Members.Count: 1, Strangers.Count: 0 };
+        string[] hardware = knowsHolder ? hardwareOf(holding.Answers!.Members[0]) : [];
+        return new(holding.Address, To: hardware.Length == 1 ? hardware[0] : null);
     }
 }

@@ -30,7 +30,7 @@ internal sealed class AddressKeeper(NetworkView view, SegmentProbe probe, NodeNa
     private static readonly TimeSpan SettingPatience = TimeSpan.FromSeconds(5);
 
     private readonly AddressAnnouncer _announcer = new(names, options.Address) { Label = names.IngressLabel };
-    private volatile string[] _holdable = [];
+    private volatile string[] _holdable = [], _foundFree = [];
     private volatile bool _isStopping, _hasLetGo, _isNeeded;
     private string _handOver = "";
     private long? _differsSince;
@@ -44,10 +44,11 @@ internal sealed class AddressKeeper(NetworkView view, SegmentProbe probe, NodeNa
     public NodeProxy Describe(NodeProxy proxy)
     {
         IngressState state = view.IngressState;
+        IEnumerable<string> ofGateways = state.GatewayAddresses.Where(IsFree).Select(one => one.Address);
         return proxy with
         {
             Address = CanHold(state.Address) ? state.Address : "",
-            GatewayAddresses = string.Join(' ', state.GatewayAddresses.Select(one => one.Address).Where(CanHold)),
+            GatewayAddresses = string.Join(' ', ofGateways.Where(CanHold)),
             IsStopping = _isStopping,
         };
     }
@@ -62,6 +63,7 @@ internal sealed class AddressKeeper(NetworkView view, SegmentProbe probe, NodeNa
             string[] before = _holdable;
             _holdable = [.. view.IngressState.Addresses.Select(one => one.Address).Where(CanHold)];
             if (!_holdable.SequenceEqual(before)) view.NoteChange();
+            await AskForNewAddressesAsync(run.Cancellation);
             if (_holdable.Length + before.Length > 0) await KeepAsync(ingress, session(), run);
             CompareSetting(session(), run);
         }
@@ -90,6 +92,20 @@ internal sealed class AddressKeeper(NetworkView view, SegmentProbe probe, NodeNa
         return !isOfMember && !isInCluster && _announcer.CanAnswerFor(address);
     }
 
+    /// <summary>A Gateway counts as programmed once its address has a holder. So no node offers itself before it has asked.</summary>
+    private bool IsFree(MovingAddress address) => address.Holders.Count > 0 || _foundFree.Contains(address.Address);
+
+    private async Task AskForNewAddressesAsync(CancellationToken cancellation)
+    {
+        IEnumerable<string> unheld = view.IngressState.GatewayAddresses.Where(one => one.Holders.Count == 0).Select(one => one.Address);
+        IEnumerable<IPAddress> addresses = unheld.Intersect(_holdable).Select(IPAddress.Parse);
+        ArpQuestion[] questions = [.. addresses.Select(address => new ArpQuestion(address, ArpQuestion.BeforeTaking))];
+        Dictionary<IPAddress, ArpAnswers> answers = await probe.AskAsync(questions, onlyOnSegment: false, cancellation);
+        string[] before = _foundFree;
+        _foundFree = [.. answers.Where(one => one.Value.Strangers.Count == 0).Select(one => $"{one.Key}")];
+        if (!_foundFree.SequenceEqual(before)) view.NoteChange();
+    }
+
     private async Task WaitForOthersAsync()
     {
         long began = options.Clock.GetTimestamp();
@@ -112,11 +128,21 @@ internal sealed class AddressKeeper(NetworkView view, SegmentProbe probe, NodeNa
         }
         await PassOldConnectionsAsync(holdings, run.Cancellation);
         _announcer.LeaseSeconds = (uint)Math.Max(ShortestLeaseSeconds, options.Settings().Get(SettingTable.NodeTimeout));
-        _announcer.Silent = [.. holdings.Where(one => !one.Rule.Announces).Select(one => one.Address)];
+        _announcer.Silent = [.. holdings.Where(one => !one.Rule.Announces || MayHaveMoved(one)).Select(one => one.Address)];
+        // While a former holder still answers, a router may learn its hardware address again.
+        if (holdings.Any(one => one.Rule.Announces && one.Answers is { Members.Count: > 0 })) _announcer.AnnounceSoon();
         string? problem = _announcer.Apply([.. holdings.Where(one => one.Rule.Holds).Select(one => one.Address)])
             ?? _announcer.Repeat(hasSession: true, holdings.SelectMany(one => one.State.Holders));
         if (problem is not null) run.Fail(problem);
         _isNeeded = Holdings.IsNeeded;
+    }
+
+    /// <summary>An announcement after that of the next holder would lead its connections here, and reset them.</summary>
+    private bool MayHaveMoved(AddressHolding holding)
+    {
+        MovingAddress? present = view.IngressState.Addresses.FirstOrDefault(one => one.Address == holding.State.Address);
+        bool isReplaced = holding.Place == 0 && present?.Holders is [var first, ..] && first != options.Node;
+        return isReplaced || (_isStopping && holding.State.Holders.Count > 1);
     }
 
     private string[] HardwareOf(string name) => [.. view.Nodes.All().Where(node => node.Name == name).SelectMany(NodeHardware.Of)];

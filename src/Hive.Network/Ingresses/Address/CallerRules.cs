@@ -47,8 +47,8 @@ internal sealed class CallerRules
         PodDetours =
         [
             .. _detours.Select(one => (one.Key, one.Value)),
-            .. DetoursOf(state, table.Family),
-            .. table.Rules.SelectMany(DetoursOf),
+            .. ListDetoursToHolder(state, table.Family),
+            .. table.Rules.SelectMany(ListDetoursOfService),
         ],
         ClosedToPods = [.. ListPrivate(state, table.Family)],
     };
@@ -63,7 +63,7 @@ internal sealed class CallerRules
         where moving.Holders.Count > 0 && address?.AddressFamily == family
         select address;
 
-    private IEnumerable<(IPEndPoint, IPEndPoint)> DetoursOf(IngressState state, AddressFamily family)
+    private IEnumerable<(IPEndPoint, IPEndPoint)> ListDetoursToHolder(IngressState state, AddressFamily family)
     {
         if (AddressText.Address(state.Address) is not { } address || address.AddressFamily != family) return [];
         if (state.Holders.FirstOrDefault(_others.ContainsKey) is not { } holder) return [];
@@ -72,14 +72,15 @@ internal sealed class CallerRules
     }
 
     /// <summary>A Service that leads to the proxies may also have ports on each other node.</summary>
-    private IEnumerable<(IPEndPoint, IPEndPoint)> DetoursOf(ServicePortRule rule)
+    private IEnumerable<(IPEndPoint, IPEndPoint)> ListDetoursOfService(ServicePortRule rule)
     {
         bool IsProxy(Backend backend) => _ownAddresses.Contains(backend.Address)
             ? _own?.Ports().Any(port => port.Own == backend.Port) == true
             : _detours.ContainsKey(new IPEndPoint(backend.Address, backend.Port));
 
         bool hasPortsOnNodes = rule.Transport == Transport.Tcp && (rule.NodePort != 0 || rule.IsBalancedByNodes);
-        if (!hasPortsOnNodes || rule.Backends.FirstOrDefault(IsProxy) is not { Port: > 0 and var proxyPort }) return [];
+        if (!hasPortsOnNodes || !rule.Backends.Any(IsProxy)) return [];
+        int proxyPort = rule.Backends.First(IsProxy).Port;
         int[] ports = [rule.NodePort, rule.IsBalancedByNodes ? rule.Port : 0];
         return from other in _others.Values
                from address in other.Addresses

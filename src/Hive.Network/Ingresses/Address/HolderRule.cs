@@ -19,10 +19,11 @@ internal sealed class HolderRule(string self, bool holds)
     private const int RoundsUntilConfirmed = 20;
 
     /// <summary>If two nodes have stepped in at once and both yielded, they would step in together again.</summary>
-    private const int RoundsOfSenior = 2;
+    private const int RoundsOfTieBreak = 2;
 
     private long _unanswered, _chosenRounds, _contestedRounds;
     private int _roundsToWait;
+    private bool _hasSteppedIn;
 
     public NetworkMutant Mutant { get; init; }
 
@@ -59,6 +60,7 @@ internal sealed class HolderRule(string self, bool holds)
         Holds = takes || keeps;
         IsConfirmed = Holds && (IsConfirmed || _chosenRounds > RoundsUntilConfirmed);
         Announces = Holds && (isChosen || stepsIn);
+        _hasSteppedIn = Announces && !isChosen;
     }
 
     private void Count(bool isChosen, ArpAnswers? answers)
@@ -68,7 +70,7 @@ internal sealed class HolderRule(string self, bool holds)
 
         _unanswered = answers is { IsSilence: true } ? _unanswered + 1 : 0;
         _chosenRounds = isChosen && Holds ? _chosenRounds + 1 : 0;
-        _contestedRounds = Holds && hasRival && (Announces || _contestedRounds > 0) ? _contestedRounds + 1 : 0;
+        _contestedRounds = Holds && hasRival && (_hasSteppedIn || _contestedRounds > 0) ? _contestedRounds + 1 : 0;
         _roundsToWait = answers is { Strangers.Count: > 0 } ? afterStranger : Math.Max(0, _roundsToWait - 1);
     }
 
@@ -79,7 +81,8 @@ internal sealed class HolderRule(string self, bool holds)
         if (answers is null || Mutant == NetworkMutant.FormerHolderLetsGoAtOnce) return true;
         if (answers.Members.Count == 0) return false;
 
-        bool isSenior = answers.Members.All(rival => string.CompareOrdinal(self, rival) < 0) && Mutant != NetworkMutant.RivalsYieldTogether;
-        return !isSenior || _contestedRounds is 0 or > RoundsOfSenior;
+        bool isFirst = answers.Members.All(rival => string.CompareOrdinal(self, rival) < 0) && Mutant != NetworkMutant.RivalsYieldTogether;
+        bool waitsForRival = isFirst && _contestedRounds > 0 && _contestedRounds <= RoundsOfTieBreak;
+        return !waitsForRival;
     }
 }
