@@ -29,7 +29,15 @@ internal static class RestartCommand
             var wait = WaitOptions.Of(parsed);
             var restarted = new List<WaitTarget>();
             int code = 0;
-            foreach ((string label, string path) in await TargetsAsync(context, parsed, cancellation))
+            if (ComposeTarget.Read(parsed) is { } project)
+            {
+                foreach (Objects.HiveObject workload in await FindServicesAsync(context, parsed, project, cancellation))
+                {
+                    code = Math.Max(code, await RestartServiceAsync(context.Client, workload, wait, restarted, cancellation));
+                }
+                return await RolloutWait.FinishAsync(context, code, restarted, wait, cancellation);
+            }
+            foreach ((string label, string path) in await ObjectCommands.TargetsAsync(context, parsed, [], cancellation))
             {
                 code = Math.Max(code, await RestartAsync(context.Client, label, path, restarted, startsCompleted: true, cancellation));
             }
@@ -38,20 +46,30 @@ internal static class RestartCommand
         return command;
     }
 
-    private static async Task<IReadOnlyList<(string Label, string Path)>> TargetsAsync(
-        CommandContext context, ParseResult parsed, CancellationToken cancellation)
+    private static async Task<List<Objects.HiveObject>> FindServicesAsync(
+        CommandContext context, ParseResult parsed, ComposeInput project, CancellationToken cancellation)
     {
-        if (ComposeTarget.Read(parsed) is not { } project) return await ObjectCommands.TargetsAsync(context, parsed, [], cancellation);
         string[] services = parsed.GetValue(ObjectCommands.What) ?? [];
         if (services.Length == 0) throw new UsageException($"name the services: {string.Join(", ", project.Source.Services)}");
 
-        var targets = new List<(string Label, string Path)>();
-        foreach (string service in services)
+        var workloads = new List<Objects.HiveObject>();
+        foreach (string service in services) workloads.Add(await ComposeTarget.FindWorkloadAsync(context, project, service, cancellation));
+        return workloads;
+    }
+
+    /// <summary>A service whose program does not run has no container to restart, so it gets new pods.</summary>
+    private static async Task<int> RestartServiceAsync(
+        KubernetesClient client, Objects.HiveObject workload, WaitOptions wait, List<WaitTarget> restarted, CancellationToken cancellation)
+    {
+        var inPlace = new RestartInPlace(client, workload, wait, cancellation);
+        Objects.Pod[] pods = await inPlace.ListPodsAsync();
+        if (pods.Length == 0)
         {
-            Objects.HiveObject workload = await ComposeTarget.FindWorkloadAsync(context, project, service, cancellation);
-            targets.Add((ObjectReader.TitleOf(workload), ObjectReader.PathOf(workload)));
+            (string label, string path) = (ObjectReader.TitleOf(workload), ObjectReader.PathOf(workload));
+            return await RestartAsync(client, label, path, restarted, startsCompleted: true, cancellation);
         }
-        return targets;
+        restarted.Add(WaitTarget.Of(Objects.HiveJson.ToNode(workload).AsObject()));
+        return await inPlace.RunAsync(pods);
     }
 
     /// <summary>Tells why a rollout would not replace all pods of an object. Returns null if it would.</summary>

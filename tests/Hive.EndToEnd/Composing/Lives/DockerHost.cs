@@ -44,6 +44,8 @@ internal sealed class DockerHost(Machine machine, string compose, SiteProject pr
 
     public async Task KillAsync(string pattern) => (await machine.RunAsync($"pkill -KILL -f '{pattern}'")).Must();
 
+    public Task RestartAsync(string services) => RunAsync($"{compose} restart --timeout 1 {services}");
+
     public async Task RebootAsync()
     {
         await machine.SufferAsync(Trouble.PowerOff, () => Task.CompletedTask);

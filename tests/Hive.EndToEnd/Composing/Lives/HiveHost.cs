@@ -33,7 +33,8 @@ internal sealed partial class HiveHost(Rack rack, SiteProject project, BedContex
     public Task<ToolResult> ApplyAsync(string flags) => TypeAsync($"apply -f {project.Folder} --remove-orphans {flags}".TrimEnd());
 
     /// <summary>Makes nginx ask for the names of its backends again.</summary>
-    public async Task RestartProxyAsync() => (await TypeAsync($"restart --compose {project.Folder} web --wait --settle 0s")).Must();
+    public async Task RestartAsync(string services) =>
+        (await TypeAsync($"restart --compose {project.Folder} {services} --wait --settle 0s")).Must();
 
     public async Task KillAsync(string pattern)
     {

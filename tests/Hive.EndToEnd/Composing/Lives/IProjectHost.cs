@@ -24,6 +24,9 @@ internal interface IProjectHost
     /// <summary>Kills the programs whose command lines match the pattern.</summary>
     Task KillAsync(string pattern);
 
+    /// <summary>Types the command that restarts services.</summary>
+    Task RestartAsync(string services);
+
     /// <summary>Cuts the power of all machines, and switches them on again.</summary>
     Task RebootAsync();
 

@@ -134,7 +134,7 @@ internal sealed class LivesRun : TestBed
     public async Task ShipInModeAsync(string keys)
     {
         await UpAsync(project => project.NotesKeys = keys);
-        await _hive.RestartProxyAsync();
+        await _hive.RestartAsync("web");
         await UpAsync(project => project.Note++);
         await UpAsync(project => project.NotesKeys = "");
     }
@@ -149,7 +149,7 @@ internal sealed class LivesRun : TestBed
         await UpAsync(project => project.NotesPort--);
     }
 
-    /// <summary>The files outside volumes must stay when a program fails and starts again.</summary>
+    /// <summary>The files outside volumes must stay when a program fails and starts again, and when its owner restarts it.</summary>
     public Task RestartInPlaceAsync() => OnEachHostAsync(async host =>
     {
         string wanted = await AskNotesAsync(host, SiteProject.WebPort, "starts") + "+";
@@ -160,6 +160,9 @@ internal sealed class LivesRun : TestBed
             return starts == wanted ? null : $"{host.Name} has the file \"{starts}\" after a restart, and not \"{wanted}\"";
         }
 
+        await Wait.UntilAsync(CompareAsync, _context.Cancellation, Patience);
+        wanted += "+";
+        await host.RestartAsync("notes php");
         await Wait.UntilAsync(CompareAsync, _context.Cancellation, Patience);
     });
 
