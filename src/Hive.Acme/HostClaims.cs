@@ -8,9 +8,17 @@ public static class HostClaims
     /// <summary>The separators and the time in the stored line of a hold.</summary>
     private const int LineBytes = 13;
 
-    public static HostHolds Next(HostHolds stored, IEnumerable<Ingress> ingresses, ClusterSettings settings, DateTimeOffset now)
+    /// <param name="ofRoutes">The hosts of HTTPRoutes, each with the route's namespace.</param>
+    public static HostHolds Next(
+        HostHolds stored, IEnumerable<Ingress> ingresses, ClusterSettings settings, DateTimeOffset now,
+        IEnumerable<HostHold>? ofRoutes = null)
     {
-        HashSet<HostHold> named = [.. ingresses.Where(HiveIngress.Serves).SelectMany(ClaimsOf)];
+        Ingress[] served = [.. ingresses.Where(HiveIngress.Serves)];
+        HashSet<string> withGateways = [.. served.Where(DerivedIngress.Is).Select(gateway => gateway.Namespace)];
+        IEnumerable<HostHold> besideGateways = served.Where(one => !DerivedIngress.Is(one) && withGateways.Contains(one.Namespace))
+            .SelectMany(ClaimsOf);
+        IEnumerable<HostHold> used = besideGateways.Concat(ofRoutes ?? []).Where(hold => IsHoldable(hold.Host));
+        HashSet<HostHold> named = [.. served.SelectMany(ClaimsOf), .. used.Select(hold => hold.AsOfRoute())];
         IEnumerable<HostHold> lasting = stored.All
             .Select(hold => Aged(hold, named.Contains(hold with { UnusedSince = 0 }), settings, now.ToUnixTimeSeconds()))
             .OfType<HostHold>();

@@ -52,15 +52,22 @@ public sealed class GatewayWarnings : IAdmissionRule
 
         CustomObject[] gateways = [.. source.GatewaysIn(policy.Namespace).Select(one => one.Source)];
         ServedRoute[] routes = [.. source.RoutesIn(policy.Namespace)];
-        bool IsServed(PolicyTarget target) => target.Kind switch
+        IEnumerable<PolicyTarget> FindServed(PolicyTarget target)
         {
-            "Gateway" => gateways.Any(gateway => gateway.Name == target.Name),
-            "HTTPRoute" => routes.Any(route => route.Source.Name == target.Name),
-            _ => routes.SelectMany(route => route.Rules).SelectMany(rule => rule.Backends).Any(one => one.Service == target.Name),
-        };
-        IEnumerable<HiveObject> Scan(string plural) => plural == GatewayApi.Gateways ? gateways : routes.Select(route => route.Source);
+            bool IsMeant(CustomObject value) =>
+                target.Selector is null ? value.Name == target.Name : PolicyEntry.Of(target, policy).Selects(value.Metadata.Labels);
 
-        if (RoutePolicies.TargetsOf(policy, Scan).FirstOrDefault(IsServed) is not { } served) yield break;
+            IEnumerable<string> names = target.Kind switch
+            {
+                "Gateway" => gateways.Where(IsMeant).Select(gateway => gateway.Name),
+                "HTTPRoute" => routes.Select(route => route.Source).Where(IsMeant).Select(route => route.Name),
+                _ => routes.SelectMany(route => route.Rules).SelectMany(rule => rule.Backends)
+                    .Select(one => one.Service).Intersect([target.Name]),
+            };
+            return names.Select(name => target with { Name = name });
+        }
+
+        if (RoutePolicies.TargetsOf(policy).SelectMany(FindServed).FirstOrDefault() is not { } served) yield break;
         yield return RoutePolicies.Protects(policy)
             ? FindEarlierProxy(call.Cluster)
                 ?? $"Hive cannot give this protection, so the requests for the {served.Kind} {served.Name} get 503"

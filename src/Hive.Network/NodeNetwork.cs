@@ -75,7 +75,11 @@ public sealed class NodeNetwork : IAsyncDisposable
         encrypted.Services = () => _view.Services.IsComplete ? _view.Services.All() : null;
         if (pods is not null)
         {
-            _policies = new PolicyEnforcer(client, pods, names, options, _events);
+            _policies = new PolicyEnforcer(client, pods, names, options, _events)
+            {
+                PrivateAddresses = () => _view.IngressState.GatewayAddresses
+                    .Select(one => AddressText.Address(one.Address)).OfType<IPAddress>(),
+            };
             Pods = new ProtectedPodNetwork(pods, _policies);
         }
         _routes = new RouteKeeper(_view, pods, _policies, encrypted, options);

@@ -33,6 +33,23 @@ public sealed class RouteProtectionTests
         Assert.True(ParentUnder(tolerated, first, PolicyOf("second", generation: 1)).Protection.IsClosed);
     }
 
+    [Theory]
+    [InlineData("login", true)]
+    [InlineData("open", false)]
+    public void Route_that_the_leader_has_not_seen_is_judged_by_the_selector_of_a_policy(string label, bool isClosed)
+    {
+        CustomObject policy = Read("kind: SecurityPolicy, metadata: {namespace: shop}, "
+            + "spec: {targetSelectors: [{kind: HTTPRoute, matchLabels: {access: login}}]}");
+        CustomObject gateway = Read($"metadata: {{name: main, namespace: shop}}, spec: {{gatewayClassName: hive, {Listeners}}}");
+        CustomObject route = Read($"metadata: {{name: new, namespace: shop, labels: {{access: {label}}}}}, "
+            + "spec: {parentRefs: [{name: main}]}");
+        IngressState state = State with { Policies = [$"{PolicyEntry.Of(RoutePolicies.TargetsOf(policy).Single(), policy)}"] };
+
+        ServedRoute served = new GatewaySource(state, (_, _) => [gateway], _ => null).ReadRoute(route)!;
+
+        Assert.Equal(isClosed, served.Parents.Single().Protection.IsClosed);
+    }
+
     private static CustomObject PolicyOf(string uid, int generation) =>
         Read($"kind: SecurityPolicy, metadata: {{uid: {uid}, generation: {generation}}}");
 

@@ -7,6 +7,9 @@ internal sealed class HostCheck(IClusterReader cluster)
 {
     private GatewaySource Gateways => field ??= ClusterGateways.Of(cluster);
 
+    private IReadOnlyList<HostHold> Stored =>
+        cluster.Find<Secret>(AcmeSecrets.Namespace, AcmeSecrets.Hosts) is { } secret ? HostHolds.Read(secret).All : [];
+
     public IEnumerable<string> FindForeign(Ingress ingress)
     {
         // The holds of Gateways are stored only later.
@@ -16,7 +19,7 @@ internal sealed class HostCheck(IClusterReader cluster)
 
     public IEnumerable<string> FindForeign(Ingress ingress, IEnumerable<Ingress> others)
     {
-        HostOwners owners = ReadOwners(others.SelectMany(UsesOf), isIgnored: _ => false);
+        HostOwners owners = ReadOwners(others.SelectMany(UsesOf), Stored);
         return RouteHosts.Of(ingress).Where(host => IsForeign(owners, host, ingress));
     }
 
@@ -25,10 +28,12 @@ internal sealed class HostCheck(IClusterReader cluster)
     {
         IReadOnlyList<RouteHost> served = Gateways.ReadRoute(route)?.Hosts ?? [];
 
-        // The namespace of a Gateway that admits the route holds the route's hosts only for its certificates.
-        bool IsLent(HostHold hold) => served.Any(host => Overlap(host.Name, hold.Host) && IsServedFrom(host, hold.Namespace));
+        // The namespace of a Gateway holds the hosts of the routes that it admits for their certificates.
+        // Such a hold does not count. The holds of routes say who has served the host.
+        bool IsOfOwnGateway(HostHold hold) => served.Any(host => Overlap(host.Name, hold.Host) && IsServedFrom(host, hold.Namespace));
 
-        HostOwners owners = ReadOwners(others.Concat(cluster.All<Ingress>()).SelectMany(UsesOf), IsLent);
+        IEnumerable<HostHold> stored = Stored.Where(hold => !IsOfOwnGateway(hold)).Select(hold => hold.FromRoute() ?? hold);
+        HostOwners owners = ReadOwners(others.Concat(cluster.All<Ingress>()).SelectMany(UsesOf), stored);
         IEnumerable<string> hosts = RouteHosts.Of(route).Union(served.Select(host => host.Name));
         return hosts.Where(host => IsForeign(owners, host, route));
     }
@@ -40,24 +45,12 @@ internal sealed class HostCheck(IClusterReader cluster)
     private static bool IsForeign(HostOwners owners, string host, HiveObject route) =>
         host != RouteHosts.All && owners.IsForeign(host, route.Metadata.Namespace);
 
-    private HostOwners ReadOwners(IEnumerable<HostUse> uses, Func<HostHold, bool> isIgnored)
-    {
-        Secret? secret = cluster.Find<Secret>(AcmeSecrets.Namespace, AcmeSecrets.Hosts);
-        IEnumerable<HostHold> stored = secret is null ? [] : HostHolds.Read(secret).All.Where(hold => !isIgnored(hold));
-        return new HostOwners(cluster.Settings.Get(AcmeSettings.Hosts), stored, [.. uses]);
-    }
+    private HostOwners ReadOwners(IEnumerable<HostUse> uses, IEnumerable<HostHold> stored) =>
+        new(cluster.Settings.Get(AcmeSettings.Hosts), stored, [.. uses]);
 
-    private IEnumerable<HostUse> UsesOf(HiveObject route) =>
-        RouteHosts.Of(route).Union(InheritedBy(route)).Select(host => new HostUse(host, route.Metadata));
-
-    /// <summary>
-    /// Returns the hosts that a route gets from its listeners. A redirect to HTTPS and a route for all hosts of
-    /// a wildcard hold nothing, because they are meant to stand beside the routes of other namespaces.
-    /// </summary>
-    private IEnumerable<string> InheritedBy(HiveObject item)
+    private IEnumerable<HostUse> UsesOf(HiveObject item)
     {
         ServedRoute? route = item is CustomObject custom ? Gateways.ReadRoute(custom) : null;
-        if (route is null || route.Rules.All(rule => rule.Backends.Count == 0)) return [];
-        return route.Hosts.Select(host => host.Name).Where(host => !host.StartsWith('*'));
+        return RouteHosts.Of(item).Union(route?.HeldHosts ?? []).Select(host => new HostUse(host, item.Metadata));
     }
 }

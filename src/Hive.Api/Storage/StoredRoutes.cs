@@ -15,6 +15,10 @@ public sealed class StoredRoutes(ObjectStorage storage, ResourceCatalog kinds, S
     /// <summary>All that hold hosts and may get certificates.</summary>
     public Ingress[] ForCertificates() => [.. IngressesIn(""), .. DerivedIngress.ForCertificates(Gateways)];
 
+    /// <summary>The hosts that HTTPRoutes hold for their namespaces.</summary>
+    public IEnumerable<HostHold> ListHoldsOfRoutes() =>
+        Gateways.RoutesIn("").SelectMany(route => route.HeldHosts, (route, host) => new HostHold(host, route.Source.Namespace));
+
     /// <summary>The Gateways of Hive's classes.</summary>
     public IEnumerable<ServedGateway> ListGateways() => Gateways.GatewaysIn("");
 

@@ -36,7 +36,10 @@ internal sealed class AcmeKeeper(ObjectServer server, SelfCheck check, TimeSpan 
             pause = tick;
             try
             {
-                var records = new AcmeRecords(server.Storage, server.Store.InTerm(term), time, log);
+                var records = new AcmeRecords(server.Storage, server.Store.InTerm(term), time, log)
+                {
+                    ListHoldsOfRoutes = state => new StoredRoutes(server.Storage, server.Served.Current, state).ListHoldsOfRoutes(),
+                };
                 bool isOn = StoredSettings.Read(records.State).Get(AcmeSettings.AcceptTerms);
                 if (isOn) await run.UntilAsync(part => OrderAsync(records, term, part), CancellationToken.None);
                 else await KeepWithoutOrdersAsync(records, run.Cancellation);

@@ -17,6 +17,9 @@ internal sealed class AcmeRecords(ObjectStorage storage, StoreClient store, Time
     private readonly Dictionary<string, Revision> _written = [];
     private Dictionary<(string Name, Revision At), CertificateRecord?> _parsed = [];
 
+    /// <summary>Returns the hosts that HTTPRoutes hold for their namespaces.</summary>
+    public Func<StoreSnapshot, IEnumerable<HostHold>> ListHoldsOfRoutes { get; init; } = _ => [];
+
     public StoreSnapshot State { get; private set; } = storage.Local;
 
     /// <summary>By the name of their Secret. It includes the writes since <see cref="Load"/>.</summary>
@@ -58,7 +61,7 @@ internal sealed class AcmeRecords(ObjectStorage storage, StoreClient store, Time
     public async Task<HostHolds?> UpdateHoldsAsync(Ingress[] ingresses, ClusterSettings settings, CancellationToken cancellation)
     {
         HostHolds stored = Find(AcmeSecrets.Hosts) is { } hosts ? HostHolds.Read(hosts) : HostHolds.None;
-        HostHolds holds = HostClaims.Next(stored, ingresses, settings, time.GetUtcNow());
+        HostHolds holds = HostClaims.Next(stored, ingresses, settings, time.GetUtcNow(), ListHoldsOfRoutes(State));
         return await PutAsync(AcmeSecrets.Hosts, [(HostHolds.Key, holds.ToText())], cancellation) ? holds : null;
     }
 

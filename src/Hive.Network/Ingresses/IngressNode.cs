@@ -83,8 +83,7 @@ internal sealed class IngressNode : IAsyncDisposable
         var reach = new EndpointReach(_options.Node, nodes) { DeadNodes = deadNodes };
         IngressTable table = _table = IngressTable.Build(
             _ingresses.All(), services, slices, reach, _options.Settings(), _table, holds, _state, gateways);
-        await _certificates.ApplyAsync(table);
-        await _passwords.FollowAsync(table.PasswordSecrets);
+        await Task.WhenAll(_certificates.ApplyAsync(table), _passwords.FollowAsync(table.PasswordSecrets));
         string? problem = await _proxy.ApplyAsync(table, cancellation);
         if (problem is not null && problem != _problem)
         {

@@ -60,6 +60,9 @@ internal sealed class PolicyEnforcer : IDisposable
         _kept = PolicyFile.Read(_file) ?? new PolicyFile(null, []);
     }
 
+    /// <summary>Returns the addresses of private Gateways.</summary>
+    public Func<IEnumerable<IPAddress>> PrivateAddresses { get; init; } = () => [];
+
     /// <summary>The policies that allow nothing on this node, because their rules cannot be written.</summary>
     public IReadOnlyList<RefusedRule> Refused { get; private set; } = [];
 
@@ -244,7 +247,8 @@ internal sealed class PolicyEnforcer : IDisposable
 
     private NftContents ContentsOf(NodePolicies policies, NftFamily family) => PolicyRuleset.Write(
         policies, _pods.AddressesIn(family.Family), _pods.Nodes.Where(node => node.Family == family.Family)
-            .Select(node => AddressRange.Gateway(node.Pods)), family, _pods.Nodes.Select(node => IngressPeer.AddressIn(node.Pods)));
+            .Select(node => AddressRange.Gateway(node.Pods)), family, _pods.Nodes.Select(node => IngressPeer.AddressIn(node.Pods)),
+        _pods.Nodes.Select(node => node.Address).Where(address => !address.Equals(_options.Address)).Concat(PrivateAddresses()));
 
     /// <summary>True for an answer from a queen that is behind.</summary>
     private bool IsOutdated(ReceivedPolicies received) =>

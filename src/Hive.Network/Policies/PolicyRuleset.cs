@@ -16,16 +16,22 @@ namespace Hive.Network.Policies;
 public static class PolicyRuleset
 {
     private const string Ingress = "ingress", Egress = "egress", DnsServers = "dns", NoDns = "no-dns", Proxies = "peers/ingress";
+
+    /// <summary>
+    /// The addresses of private Gateways and of other nodes. A call of their proxy is translated, so a
+    /// policy judges it before that, by the address that the pod has called.
+    /// </summary>
+    private const string Entrances = "entrances";
     private static readonly ImmutableArray<string> DnsTransports = ["tcp", "udp"];
 
     /// <summary>
     /// The table without any policy. Its chains run after those of Services, so that a call to a
     /// Service without backends is still refused at once.
     /// </summary>
-    /// <param name="proxyPorts">The ports of the Ingress. A pod reaches it on its own node, so it may on each other node.</param>
+    /// <param name="proxyPorts">The ports of the Ingress on each node.</param>
     public static string Skeleton(NodeNames names, int dnsPort, NftFamily? family = null, Ingresses.IngressPorts? proxyPorts = null)
     {
-        string ofProxy = string.Join(", ", new[] { proxyPorts?.Http ?? 0, proxyPorts?.Https ?? 0 }.Distinct());
+        string ofProxy = string.Join(", ", new[] { 80, 443, proxyPorts?.Http ?? 80, proxyPorts?.Https ?? 443 }.Distinct());
         string table = names.Table("policies"), pods = names.PodLinks + "*";
         family ??= NftFamily.IPv4;
         string ip = family.Table;
@@ -35,6 +41,14 @@ public static class PolicyRuleset
               map {{Egress}} { type {{family.Type}} : verdict; }
               set {{DnsServers}} { type {{family.Type}}; }
               set {{NoDns}} { type {{family.Type}} . inet_proto; }
+              set {{Entrances}} { type {{family.Type}}; }
+              chain to-entrances {
+                type filter hook prerouting priority mangle; policy accept;
+                iifname "{{pods}}" ct direction original {{ip}} daddr @{{Entrances}} tcp dport { {{ofProxy}} } goto judge-egress
+              }
+              chain judge-egress {
+                {{ip}} saddr vmap @{{Egress}}
+              }
               chain ask-dns {
                 {{ip}} saddr . meta l4proto @{{NoDns}} drop
                 accept
@@ -45,6 +59,7 @@ public static class PolicyRuleset
                 ct direction reply accept
                 ct state related accept
                 {{ip}} daddr @{{DnsServers}} meta l4proto { tcp, udp } th dport {{dnsPort}} goto ask-dns
+                # A call of the shared proxy may be led to another node, whose DNS server has the same address as its proxy.
                 ct status dnat {{ip}} daddr @{{DnsServers}} tcp dport { {{ofProxy}} } accept
                 {{ip}} saddr vmap @{{Egress}}
               }
@@ -71,11 +86,15 @@ public static class PolicyRuleset
     /// <param name="proxies">The addresses from which the Ingress of each node calls.</param>
     public static NftContents Write(
         NodePolicies policies, IReadOnlyDictionary<PodUid, IPAddress> addresses, IEnumerable<IPAddress> dns, NftFamily? family = null,
-        IEnumerable<IPAddress>? proxies = null)
+        IEnumerable<IPAddress>? proxies = null, IEnumerable<IPAddress>? entrances = null)
     {
         family ??= NftFamily.IPv4;
         var contents = new NftContents { Family = family };
         foreach (IPAddress server in dns) contents.Claim(DnsServers, $"{server}");
+        foreach (IPAddress entrance in (entrances ?? []).Where(one => one.AddressFamily == family.Family))
+        {
+            contents.Claim(Entrances, $"{entrance}");
+        }
         HashSet<string> forProxies = proxies is null ? [] : [.. policies.Rules.Where(MayAdmitIngress).Select(rules => rules.Id)];
         if (forProxies.Count > 0) policies = WithProxies(policies, proxies!);
         foreach (PeerGroup group in policies.Groups)

@@ -55,6 +55,7 @@ public sealed class GatewaySource(
     /// <summary>Reads an HTTPRoute that need not be stored. Returns null if it names no Gateway of Hive.</summary>
     public ServedRoute? ReadRoute(CustomObject route) => ServedRoute.TryRead(route, this, new PathShare());
 
+    /// <summary>Without a list, the leader is of version 0.3.0, and routes stay as that version serves them.</summary>
     internal bool Tolerates(string mark) => state.Tolerated is null || Tolerated.Contains(mark);
 
     /// <summary>Returns what the policy objects of some targets ask for.</summary>
@@ -63,7 +64,8 @@ public sealed class GatewaySource(
         if (state.Policies.Count == 0) return RouteProtection.None;
         var found =
             from target in targets
-            from policy in Policies[target.Mark].Concat(Policies[PolicyTarget.AllOf(target.Namespace).Mark])
+            let selecting = Policies[(target with { Name = "", Section = "" }).Mark].Where(one => one.Selects(target.Labels))
+            from policy in Policies[target.Mark].Concat(selecting).Concat(Policies[PolicyTarget.AllOf(target.Namespace).Mark])
             select (Text: $"the {policy.Kind} of the {target.Kind} {target.Name}", policy.Version);
         return new RouteProtection { Unmet = [.. found.Select(one => one.Text)], PolicyVersions = [.. found.Select(one => one.Version)] };
     }

@@ -22,7 +22,7 @@ public sealed record RouteParent(SpecReader Reference, IReadOnlyList<GatewayList
     internal RouteParent Protected(CustomObject route, RouteProtection own, GatewaySource source)
     {
         if (Listeners is not [{ Gateway: var gateway }, ..]) return this;
-        var whole = new PolicyTarget("Gateway", gateway.Source.Namespace, gateway.Source.Name);
+        var whole = new PolicyTarget("Gateway", gateway.Source.Namespace, gateway.Source.Name) { Labels = gateway.Source.Metadata.Labels };
         IEnumerable<PolicyTarget> targets = Listeners.Select(listener => whole with { Section = listener.Name }).Append(whole);
         RouteProtection all = own.And(gateway.Protection).And(source.ProtectionOf(targets));
         if (all.Unmet.IsEmpty) return all.HasRanges ? this with { Protection = all } : this;

@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Text.Json.Nodes;
 
 namespace Hive.Objects;
@@ -6,6 +7,12 @@ namespace Hive.Objects;
 /// <param name="Section">A listener of a Gateway. Empty for the whole object.</param>
 public sealed record PolicyTarget(string Kind, string Namespace, string Name, string Section = "")
 {
+    /// <summary>The labels of the object, for policies that select their targets.</summary>
+    public StringMap Labels { get; init; } = StringMap.Empty;
+
+    /// <summary>The query by which a policy selects objects of this kind. The name is then empty. Null for one object.</summary>
+    public SpecReader? Selector { get; init; }
+
     /// <summary>Stands for the target in <see cref="IngressState.Policies"/>.</summary>
     public string Mark => GatewayApi.MarkOf(Kind, Namespace, Name, Section);
 
@@ -15,14 +22,27 @@ public sealed record PolicyTarget(string Kind, string Namespace, string Name, st
 
 /// <summary>One target of one policy object, as <see cref="IngressState.Policies"/> has it.</summary>
 /// <param name="Version">Changes with the policy's spec.</param>
-public sealed record PolicyEntry(string TargetMark, string Kind, string Version)
+/// <param name="Selector">As JSON in Base64Url, or empty. Drones judge it, so that a new route is closed at once.</param>
+public sealed record PolicyEntry(string TargetMark, string Kind, string Version, string Selector = "")
 {
-    public static PolicyEntry Of(PolicyTarget target, CustomObject policy) => new(target.Mark, policy.Kind, GatewayApi.MarkOf(policy));
+    public static PolicyEntry Of(PolicyTarget target, CustomObject policy)
+    {
+        string selector = target.Selector?.Node is { } node ? Base64Url.EncodeToString(HiveJson.WriteNode(node)) : "";
+        return new(target.Mark, policy.Kind, GatewayApi.MarkOf(policy), selector);
+    }
 
     /// <summary>Reads the form of <see cref="ToString"/>. Returns null if the text is malformed.</summary>
-    public static PolicyEntry? Read(string text) => text.Split('=') is [var mark, var kind, var version] ? new(mark, kind, version) : null;
+    public static PolicyEntry? Read(string text) =>
+        text.Split('=') is [var mark, var kind, var version, var selector] ? new(mark, kind, version, selector) : null;
 
-    public override string ToString() => $"{TargetMark}={Kind}={Version}";
+    /// <summary>A selector that cannot be read selects all objects.</summary>
+    public bool Selects(StringMap labels)
+    {
+        LabelSelector? read = Base64Url.IsValid(Selector) ? HiveJson.Read<LabelSelector>(Base64Url.DecodeFromChars(Selector)).Value : null;
+        return read is null || !LabelQuery.TryCompile(read, out LabelQuery? query) || query.Matches(labels);
+    }
+
+    public override string ToString() => $"{TargetMark}={Kind}={Version}={Selector}";
 }
 
 /// <summary>
@@ -67,8 +87,7 @@ public static class RoutePolicies
     }
 
     /// <summary>Returns the Gateways, HTTPRoutes and Services of its own namespace that a policy names or selects.</summary>
-    /// <param name="scan">Gets a plural of Gateway API, and returns those objects of the policy's namespace.</param>
-    public static IEnumerable<PolicyTarget> TargetsOf(CustomObject policy, Func<string, IEnumerable<HiveObject>> scan)
+    public static IEnumerable<PolicyTarget> TargetsOf(CustomObject policy)
     {
         var spec = SpecReader.Of(policy);
         foreach (SpecReader reference in spec.Items("targetRefs").Append(spec["targetRef"]))
@@ -81,13 +100,7 @@ public static class RoutePolicies
         }
         foreach (SpecReader selector in spec.Items("targetSelectors").Where(one => one.Text("kind") is "Gateway" or "HTTPRoute"))
         {
-            string kind = selector.Text("kind")!;
-            LabelQuery? query = GatewayListener.QueryOf(selector);
-            IEnumerable<HiveObject> all = scan(kind == "Gateway" ? GatewayApi.Gateways : GatewayApi.Routes);
-            foreach (HiveObject selected in all.Where(one => query?.Matches(one.Metadata.Labels) != false))
-            {
-                yield return new PolicyTarget(kind, policy.Namespace, selected.Name);
-            }
+            yield return new PolicyTarget(selector.Text("kind")!, policy.Namespace, "") { Selector = selector };
         }
     }
 

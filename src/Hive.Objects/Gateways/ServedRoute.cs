@@ -13,6 +13,21 @@ public sealed record ServedRoute(
     /// </summary>
     public IReadOnlyList<RouteHost> ClosedHosts { get; init; } = [];
 
+    /// <summary>
+    /// The served hosts that belong to its namespace. A redirect to HTTPS and a route for all hosts of a listener's
+    /// wildcard inherit no hold, because they are meant to stand beside the routes of other namespaces.
+    /// </summary>
+    public IEnumerable<string> HeldHosts
+    {
+        get
+        {
+            string[] named = [.. SpecReader.Of(Source).Texts("hostnames").Select(name => name.ToLowerInvariant())];
+            bool hasBackend = Rules.Any(rule => rule.Backends.Count > 0);
+            bool IsInherited(string host) => hasBackend && host.Length > 0 && !host.StartsWith('*');
+            return Hosts.Select(host => host.Name).Where(host => named.Contains(host) || IsInherited(host));
+        }
+    }
+
     /// <summary>Returns the part of the route that is served at an address. The empty one stands for the shared addresses.</summary>
     public ServedRoute At(string address)
     {
@@ -56,7 +71,7 @@ public sealed record ServedRoute(
     {
         IEnumerable<PolicyTarget> targets = rules.SelectMany(rule => rule.Backends)
             .Select(backend => new PolicyTarget("Service", backend.Namespace, backend.Service))
-            .Prepend(new PolicyTarget("HTTPRoute", route.Namespace, route.Name));
+            .Prepend(new PolicyTarget("HTTPRoute", route.Namespace, route.Name) { Labels = route.Metadata.Labels });
         return RouteProtection.Of(route.Metadata.Annotations, "the route").And(source.ProtectionOf(targets));
     }
 

@@ -2,7 +2,20 @@ namespace Hive.Objects;
 
 /// <summary>The claim of a namespace to a host or a wildcard.</summary>
 /// <param name="UnusedSince">In Unix seconds. Zero while an Ingress of the namespace names the host.</param>
-public sealed record HostHold(string Host, string Namespace, long UnusedSince = 0);
+public sealed record HostHold(string Host, string Namespace, long UnusedSince = 0)
+{
+    /// <summary>No host ends with this, so earlier releases keep such a line and give it no effect.</summary>
+    private const string OfRoute = "/route";
+
+    /// <summary>
+    /// Returns the form that records who has served a host on a Gateway. The Gateway's namespace holds the
+    /// hosts of all its routes for their certificates, so the plain hold cannot tell that.
+    /// </summary>
+    public HostHold AsOfRoute() => this with { Host = Host + OfRoute };
+
+    /// <summary>Reverses <see cref="AsOfRoute"/>. Returns null for a plain hold.</summary>
+    public HostHold? FromRoute() => Host.EndsWith(OfRoute, StringComparison.Ordinal) ? this with { Host = Host[..^OfRoute.Length] } : null;
+}
 
 /// <summary>Which namespaces hold which hosts. The age of an Ingress cannot tell this, because an old one can get new hosts.</summary>
 public sealed class HostHolds(IReadOnlyList<HostHold> all)

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Text;
 using System.Text.Json.Nodes;
 using Hive.TestKit;
 using Hive.TestKit.Racks;
@@ -92,7 +93,9 @@ public sealed class EntranceTableTests : HomeCluster
         SitePod guarded = await Cluster.RunPodAsync("guarded", 2);
         await ProtectIngressesAsync();
         await ProtectRoutesAsync();
-        await AttemptToTakeHostAsync();
+        await AddEditorAsync();
+        await AttemptToTakeHostAsync("shop", "shop.test");
+        await AttemptToTakeReservedHostAsync();
         await AddBalancersAsync();
         ListEntrances(tunnel, guarded, await ClusterAddressOfAsync("kube-system", "hive-ingress"));
         await Site.RunAsync(Site.Client, $"ip route add 10.43.0.0/16 via {Site.Address(1)}");
@@ -176,22 +179,39 @@ public sealed class EntranceTableTests : HomeCluster
         await UntilAsync(FromInternet(Site.Address(1)), "shop.test", "web");
     }
 
-    /// <summary>
-    /// The editor of a confined namespace asks for an exact path of the shop. The table shows whether that
-    /// has an effect.
-    /// </summary>
-    private async Task AttemptToTakeHostAsync()
+    private async Task AddEditorAsync()
     {
         await Cluster.KubectlAsync("create", "namespace", "team");
         await Cluster.KubectlAsync("label", "namespace", "team", "hive.io/confined=true");
         await Cluster.KubectlAsync("create", "role", "routes", "-n", "team", "--verb=create", "--resource=httproutes");
         await Cluster.KubectlAsync("create", "rolebinding", "routes", "-n", "team", "--role=routes", "--user=ed");
-        const string Spec = "parentRefs: [{name: shop, namespace: default}], hostnames: [shop.test], rules: [{"
+    }
+
+    /// <summary>The editor of a confined namespace asks for an exact path. The table shows whether that has an effect.</summary>
+    private async Task AttemptToTakeHostAsync(string gateway, string host)
+    {
+        string spec = $"parentRefs: [{{name: {gateway}, namespace: default}}], hostnames: [{host}], rules: [{{"
             + "matches: [{path: {type: Exact, value: /}}], filters: [{type: RequestRedirect, requestRedirect: {hostname: team.test}}]}]";
         ToolResult result = await Cluster.TryKubectlAsync(
-            Gateways("HTTPRoute", "name: rival, namespace: team", Spec), "create", "--as=ed", "--validate=false", "-f", "-");
+            Gateways("HTTPRoute", $"name: {host}, namespace: team", spec), "create", "--as=ed", "--validate=false", "-f", "-");
         bool isRefused = result.All.Contains("belongs to another namespace", StringComparison.Ordinal);
-        if (!isRefused) _faults.Add($"the editor is not told that the shop's host is taken: {result.All}");
+        if (!isRefused) _faults.Add($"the editor is not told that {host} is taken: {result.All}");
+    }
+
+    /// <summary>A host stays with its owner after the owner's route or Ingress is deleted.</summary>
+    private async Task AttemptToTakeReservedHostAsync()
+    {
+        static bool HasBoth(JsonNode secret)
+        {
+            string holds = Encoding.UTF8.GetString(Convert.FromBase64String($"{secret["data"]?["hosts"]}"));
+            return holds.Contains("blog.test", StringComparison.Ordinal) && holds.Contains("bank.test", StringComparison.Ordinal);
+        }
+
+        await Cluster.ApplyAsync(RouteOf("blog", "main", "blog.test") + IngressOf("bank"));
+        await Cluster.Client.UntilAsync("/api/v1/namespaces/kube-system/secrets/hive-acme-hosts", HasBoth, "the holds are stored");
+        await Cluster.KubectlAsync("delete", "httproute/blog", "ingress/bank");
+        await AttemptToTakeHostAsync("main", "blog.test");
+        await AttemptToTakeHostAsync("main", "bank.test");
     }
 
     /// <summary>One load balancer leads to the proxies, and one to the guarded pod.</summary>

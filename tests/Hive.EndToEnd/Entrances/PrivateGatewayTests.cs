@@ -25,6 +25,15 @@ public sealed class PrivateGatewayTests : HomeCluster
             + RouteOf("lab", "lab", Both, service: "lab"));
         await CheckAsync();
         await UntilAsync(new Entrance("a pod", lab.Place, Internal), Both, "web");
+        await Cluster.ApplyAsync($$$"""
+            apiVersion: networking.k8s.io/v1
+            kind: NetworkPolicy
+            metadata: {name: lab}
+            spec: {podSelector: {matchLabels: {app: lab}}, policyTypes: [Egress], egress: [{to: [{ipBlock: {cidr: {{{Lab}}}/32}}]}]}
+            """);
+        await UntilAsync(new Entrance("a restricted pod", lab.Place, Internal), Both, Entrance.NoAnswer);
+        Assert.Equal(Entrance.NoAnswer, await new Entrance("a restricted pod", lab.Place, Site.Address(1)).AskAsync(Open));
+        Assert.Equal("lab", await new Entrance("a restricted pod", lab.Place, Lab).AskAsync(Both));
         Assert.DoesNotContain("gateway", (await Cluster.HiveAsync("why", "-A")).All, StringComparison.OrdinalIgnoreCase);
 
         (await Cluster.HiveAsync("config", "set", "ingressAddress", "10.217.0.210")).MustFail("external names the present address");

@@ -74,7 +74,7 @@ internal sealed class GatewayDecisions(IView view)
             where RoutePolicies.IsDefinedBy(definition.Value)
             from policy in view.AllOf(definition.Key.Name).Select(one => one.Object).OfType<CustomObject>()
             where policy.Namespace.Length > 0 && RoutePolicies.HasTargets(policy) && RoutePolicies.Protects(policy)
-            from target in RoutePolicies.TargetsOf(policy, plural => Scan(plural, policy.Namespace))
+            from target in RoutePolicies.TargetsOf(policy)
             select (Target: target, Policy: policy);
         foreach (var ofNamespace in targets.GroupBy(one => one.Target.Namespace, one => PolicyEntry.Of(one.Target, one.Policy)))
         {

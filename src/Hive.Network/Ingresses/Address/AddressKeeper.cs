@@ -44,7 +44,7 @@ internal sealed class AddressKeeper(NetworkView view, SegmentProbe probe, NodeNa
     public NodeProxy Describe(NodeProxy proxy)
     {
         IngressState state = view.IngressState;
-        IEnumerable<string> ofGateways = state.GatewayAddresses.Where(IsFree).Select(one => one.Address);
+        IEnumerable<string> ofGateways = state.GatewayAddresses.Where(WasAskedFor).Select(one => one.Address);
         return proxy with
         {
             Address = CanHold(state.Address) ? state.Address : "",
@@ -93,7 +93,7 @@ internal sealed class AddressKeeper(NetworkView view, SegmentProbe probe, NodeNa
     }
 
     /// <summary>A Gateway counts as programmed once its address has a holder. So no node offers itself before it has asked.</summary>
-    private bool IsFree(MovingAddress address) => address.Holders.Count > 0 || _foundFree.Contains(address.Address);
+    private bool WasAskedFor(MovingAddress address) => address.Holders.Count > 0 || _foundFree.Contains(address.Address);
 
     private async Task AskForNewAddressesAsync(CancellationToken cancellation)
     {
