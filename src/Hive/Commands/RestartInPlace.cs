@@ -26,7 +26,7 @@ internal sealed class RestartInPlace(KubernetesClient client, HiveObject workloa
         Pod[] pods = await new ObjectReader(client, workload.Namespace, cancellation).ListAsync<Pod>(selector);
 
         // A one-off command has the labels of its service, but no controller.
-        bool IsOfWorkload(Pod pod) => pod.Metadata.OwnerReferences.Any(owner => owner.Kind is "ReplicaSet" or "DaemonSet");
+        static bool IsOfWorkload(Pod pod) => pod.Metadata.OwnerReferences.Any(owner => owner.Kind is "ReplicaSet" or "DaemonSet");
         return [.. pods.Where(pod => IsOfWorkload(pod) && KeptFiles.AreWanted(pod) && RunningOf(pod) is not null)];
     }
 

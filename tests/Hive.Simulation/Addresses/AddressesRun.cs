@@ -104,7 +104,7 @@ internal sealed class AddressesRun : IRun
         Violation.Unless(_segment.Answering.Length <= 1, "one-lasting-holder", () => $"[{_answering}] answer");
         CheckStranger(isTaken: _segment.Answering.Length > 0);
 
-        bool CanHold(SimHolder machine) => machine is { Runs: true, IsLinked: true, Serves: true }
+        static bool CanHold(SimHolder machine) => machine is { Runs: true, IsLinked: true, Serves: true }
             && machine.Known?.Holders.Contains(machine.Name) == true;
         bool isOwed = !_segment.HasStranger && _segment.Machines.Any(CanHold);
         Violation.Unless(!isOwed || _segment.Answering.Any(CanHold), "address-is-answered", () => $"[{_answering}] answer");

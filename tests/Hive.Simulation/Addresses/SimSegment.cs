@@ -27,8 +27,13 @@ internal sealed class SimSegment(Timeline timeline, SimRandom random)
 
     public ArpAnswers Ask(SimHolder asker, ArpQuestion question)
     {
-        bool IsHeard(string answerer) => (question.To ?? answerer) == answerer
-            && Enumerable.Range(0, question.Repeats).Count(_ => Arrives(asker, answerer)) > 0;
+        bool IsHeard(string answerer)
+        {
+            if ((question.To ?? answerer) != answerer) return false;
+            bool hasArrived = false;
+            for (int repeat = 0; repeat < question.Repeats; repeat++) hasArrived |= Arrives(asker, answerer);
+            return hasArrived;
+        }
 
         if (!asker.IsLinked) return ArpAnswers.Silence;
         string[] members = [.. Answering.Where(machine => machine != asker).Select(machine => machine.Name).Where(IsHeard)];
