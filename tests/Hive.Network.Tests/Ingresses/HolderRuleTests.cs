@@ -41,8 +41,19 @@ public sealed class HolderRuleTests
         Assert.Equal("HHH..", Run(new HolderRule("self", holds: false), place: 0, hasSession: true, "---s-"));
 
     [Fact]
-    public void Settled_holder_defends_the_address_against_a_stranger() =>
-        Assert.Equal("HHH", Run(new HolderRule("self", holds: true), place: 0, hasSession: true, "-ss"));
+    public void Settled_holder_defends_the_address_against_a_stranger()
+    {
+        string held = Run(new HolderRule("self", holds: true), place: 0, hasSession: true, new string('-', 21) + "ss");
+        Assert.Equal(new string('H', 23), held);
+    }
+
+    [Fact]
+    public void Restarted_drone_returns_the_address_of_its_last_process_to_a_stranger() =>
+        Assert.Equal("H.", Run(new HolderRule("self", holds: true), place: 0, hasSession: true, "-s"));
+
+    [Fact]
+    public void Lost_answers_do_not_prolong_the_wait_for_a_rival() =>
+        Assert.Equal("HqHqH.", Run(new HolderRule("first", holds: false), place: 0, hasSession: false, "-a-a-a"));
 
     [Theory]
     [InlineData("first", "..Hqq.")]

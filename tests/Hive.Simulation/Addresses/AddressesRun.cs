@@ -104,10 +104,10 @@ internal sealed class AddressesRun : IRun
         Violation.Unless(_segment.Answering.Length <= 1, "one-lasting-holder", () => $"[{_answering}] answer");
         CheckStranger(isTaken: _segment.Answering.Length > 0);
 
-        static bool CanHold(SimHolder machine) => machine is { Runs: true, IsLinked: true, Serves: true }
-            && machine.Known?.Holders.Contains(machine.Name) == true;
+        static bool Serves(SimHolder machine) => machine is { Runs: true, IsLinked: true, Serves: true };
+        static bool CanHold(SimHolder machine) => Serves(machine) && machine.Known?.Holders.Contains(machine.Name) == true;
         bool isOwed = !_segment.HasStranger && _segment.Machines.Any(CanHold);
-        Violation.Unless(!isOwed || _segment.Answering.Any(CanHold), "address-is-answered", () => $"[{_answering}] answer");
+        Violation.Unless(!isOwed || _segment.Answering.Any(Serves), "address-is-answered", () => $"[{_answering}] answer");
         _segment.LostPerMille = _plan.LostPerMille;
         _calms++;
     }

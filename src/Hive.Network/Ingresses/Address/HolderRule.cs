@@ -21,6 +21,9 @@ internal sealed class HolderRule(string self, bool holds)
     /// <summary>If two nodes have stepped in at once and both yielded, they would step in together again.</summary>
     private const int RoundsOfTieBreak = 2;
 
+    /// <summary>Lost answers of a rival must not begin the tie-break again.</summary>
+    private const int RoundsAfterRival = 10;
+
     private long _unanswered, _chosenRounds, _contestedRounds;
     private int _roundsToWait;
     private bool _hasSteppedIn;
@@ -31,9 +34,9 @@ internal sealed class HolderRule(string self, bool holds)
 
     /// <summary>
     /// True if this node has held the address for a while by the leader's choice. Only such a holder defends it
-    /// against a stranger. Any other one may have taken it while it was cut off from the network.
+    /// against a stranger. Any other one, or its last process, may have taken it while it was cut off.
     /// </summary>
-    public bool IsConfirmed { get; private set; } = holds;
+    public bool IsConfirmed { get; private set; }
 
     /// <summary>False for a former holder that keeps the address only until the next one answers.</summary>
     public bool Announces { get; private set; }
@@ -70,7 +73,8 @@ internal sealed class HolderRule(string self, bool holds)
 
         _unanswered = answers is { IsSilence: true } ? _unanswered + 1 : 0;
         _chosenRounds = isChosen && Holds ? _chosenRounds + 1 : 0;
-        _contestedRounds = Holds && hasRival && (_hasSteppedIn || _contestedRounds > 0) ? _contestedRounds + 1 : 0;
+        if (!Holds || _unanswered > RoundsAfterRival) _contestedRounds = 0;
+        else if (hasRival && (_hasSteppedIn || _contestedRounds > 0)) _contestedRounds++;
         _roundsToWait = answers is { Strangers.Count: > 0 } ? afterStranger : Math.Max(0, _roundsToWait - 1);
     }
 
