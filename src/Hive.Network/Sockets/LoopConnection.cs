@@ -41,7 +41,7 @@ internal sealed class LoopConnection : ConnectionContext, IDuplexPipe, IMemoryPo
     public long OpenedAt { get; } = Environment.TickCount64;
 
     /// <summary>The address that the caller has dialled, before this machine translated it.</summary>
-    public IPAddress Dialled => field ??= FindOriginalDestination() ?? ((IPEndPoint)LocalEndPoint!).Address;
+    public IPAddress Dialled => field ??= OriginalDestination.Find(_socket) ?? ((IPEndPoint)LocalEndPoint!).Address;
 
     public PipeReader Input { get; }
     public PipeWriter Output { get; }
@@ -100,22 +100,6 @@ internal sealed class LoopConnection : ConnectionContext, IDuplexPipe, IMemoryPo
         catch (ObjectDisposedException)
         {
             // The connection was aborted meanwhile.
-        }
-    }
-
-    /// <summary>Returns null if the kernel tracks no connection of IPv4 for this socket.</summary>
-    private IPAddress? FindOriginalDestination()
-    {
-        const int OriginalDestination = 80, AddressOffset = 4, AddressBytes = 4;
-        Span<byte> found = stackalloc byte[16];
-        try
-        {
-            _socket.GetRawSocketOption((int)SocketOptionLevel.IP, OriginalDestination, found);
-            return new IPAddress(found.Slice(AddressOffset, AddressBytes));
-        }
-        catch (Exception unknown) when (unknown is SocketException or ObjectDisposedException)
-        {
-            return null;
         }
     }
 

@@ -66,7 +66,8 @@ internal sealed class RestartInPlace(KubernetesClient client, HiveObject workloa
         }
         throw new RefusalException(
             $"{ObjectReader.TitleOf(pod)} is not back after {wait.Timeout.TotalSeconds:0} s, and further pods were not restarted. "
-            + $"Run `hive why -n {pod.Namespace}`. A drone before version 0.4.0 restarts no container; there, use "
-            + $"`hive restart -n {pod.Namespace} {ObjectReader.TitleOf(workload)}`, which replaces the pods");
+            + $"Run {ShellCommand.Cite($"hive why -n {pod.Namespace}")}. A drone before version 0.4.0 restarts no container. "
+            + $"There, use {ShellCommand.Cite($"hive restart -n {pod.Namespace} {ObjectReader.TitleOf(workload)}")}, "
+            + "which replaces the pods");
     }
 }

@@ -90,7 +90,7 @@ public sealed class OneAddressTests : IAsyncLifetime
                 http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: web, port: {number: 80}} }}]}}]
             """);
 
-        string guide = Write("site.yaml", CodeBlock.Read("docs/gateway-api.md").Single().Text);
+        string guide = Write("site.yaml", CodeBlock.Read("docs/gateway-api.md").First().Text);
         (await HiveAsync("apply", "-f", guide)).MustFail("standard-install.yaml");
         await GatewayDefinitions.InstallAsync(_cluster);
         Assert.Contains("httproute/shop", (await HiveAsync("apply", "-f", guide, "--wait")).Must().Output, StringComparison.Ordinal);

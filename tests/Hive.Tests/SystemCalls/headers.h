@@ -39,6 +39,7 @@
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/netfilter/nfnetlink_conntrack.h>
+#include <linux/netfilter_ipv4.h>
 #include <linux/openat2.h>
 #include <linux/rtnetlink.h>
 #include <linux/tcp.h>

@@ -51,7 +51,7 @@ internal sealed class UpgradeLink : IDisposable
     {
         var patch = new JsonObject { ["spec"] = new JsonObject { ["unschedulable"] = isCordoned } };
         ApiAnswer answer = await _queens.PatchAsync($"/api/v1/nodes/{node}", patch, KubernetesClient.MergePatch, cancellation);
-        if (!answer.Ok) throw new UpgradeException($"`hive node {(isCordoned ? "cordon" : "uncordon")} {node}` fails: {answer.Message}");
+        if (!answer.Ok) throw new UpgradeException($"the queens do not change the cordon of the node {node}: {answer.Message}");
     }
 
     /// <summary>Asks as a drone for the names of all queens. Returns null if they are unknown.</summary>
