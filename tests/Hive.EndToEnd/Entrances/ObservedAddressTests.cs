@@ -39,7 +39,7 @@ public sealed class ObservedAddressTests : HomeCluster
         await UntilAsync(FromInternet(Shared), Open, "web");
         await Cluster.UntilAsync(() => HoldersOf(Shared) is [1], "only machine 1 holds the address");
 
-        string renewals = await Site.RunAsync(1, "timeout 60 ip -4 -oneline monitor address | head -n 3");
+        string renewals = await Site.RunAsync(1, "timeout 60 env --default-signal=PIPE ip -4 -oneline monitor address | head -n 3");
         Assert.Equal(3, renewals.Split('\n').Count(line => line.Contains($"{Shared}/24", StringComparison.Ordinal)));
         Assert.DoesNotContain(": lo ", renewals, StringComparison.Ordinal);
 
