@@ -44,7 +44,7 @@ internal sealed class GatewayDecisions(IView view)
             .Order(StringComparer.Ordinal);
     }
 
-    /// <summary>Says who else has an address. Returns null if nobody in the cluster has it.</summary>
+    /// <summary>Names the node, queen or Service that has an address. Returns null if there is none.</summary>
     public string? FindOwner(string address) => FindMachine(address) ?? FindService(address);
 
     private static IEnumerable<string> ListToleranceMarks(GatewaySource source) =>
