@@ -172,7 +172,7 @@ public sealed class DroneNode
             }
             if (state.WakeAt is { } due && due <= _now.Host) state.Dirty = true;
             bool runs = state.Observed?.Containers.Any(container => container.Phase == ContainerPhase.Running) == true;
-            if (_standing == NameStanding.Asking && !runs && !_halted) continue;
+            if (AwaitsQueens(state) && !runs && !_halted) continue;
             if (state.Dirty) Plan(state);
             wake = HostTime.Earlier(wake, state.WakeAt);
         }
@@ -185,6 +185,16 @@ public sealed class DroneNode
         _events.Clear();
         _notices.Clear();
         return ready;
+    }
+
+    /// <summary>True if the pod must not start before the queens have said that this machine is the node.</summary>
+    private bool AwaitsQueens(PodState state)
+    {
+        if (_standing == NameStanding.Asking) return true;
+
+        // The deadline of an earlier process serves only while no queen answers. Restored queens have forgotten it.
+        bool hasOnlyOldDeadline = _completed && !_clock.IsRenewed;
+        return hasOnlyOldDeadline && state is { Desired.Unique: true, Memory.Fenced: false };
     }
 
     private void TakeComplete(DesiredMessage.Complete complete)
@@ -276,6 +286,7 @@ public sealed class DroneNode
         {
             Drop(state);
             state.Successor = pod;
+            state.Dirty = true;
             return;
         }
         bool ignoresEnd = state is not null && _node.Mutant == DroneMutant.ObservedPodForgetsItsEnd;

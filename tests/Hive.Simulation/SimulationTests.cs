@@ -32,6 +32,14 @@ public sealed class PodSimulationTests
         Assert.Null(Run.Execute(new RunOptions(314738439) { Scenario = Scenario.Pods }).Broken);
 
     [Fact]
+    public void Pod_that_the_API_shows_again_starts_after_a_reboot_during_its_removal() =>
+        Assert.Null(Run.Execute(new RunOptions(47440803) { Scenario = Scenario.Pods }).Broken);
+
+    [Fact]
+    public void Unique_pod_does_not_start_under_an_absence_that_restored_queens_have_forgotten() =>
+        Assert.Null(Run.Execute(new RunOptions(47440465) { Scenario = Scenario.Pods }).Broken);
+
+    [Fact]
     public void Deleted_pod_ends_again_for_queens_that_have_forgotten_its_end() =>
         Assert.Null(Run.Execute(new RunOptions(431001150) { Scenario = Scenario.Pods }).Broken);
 
