@@ -274,6 +274,15 @@ public sealed class NetworkTests
     }
 
     [Fact]
+    public void Plan_says_that_a_policy_closes_all_nodes_if_policies_bind_the_Ingress()
+    {
+        World before = new NetworkTests()._world;
+        _world.Settings = before.Settings = before.Settings.With(SettingTable.PoliciesBindIngress, "true");
+        Admit("podSelector: {}");
+        Assert.Equal("would not be reached by the Ingress of any node", CausedSince(before).Summary);
+    }
+
+    [Fact]
     public void Plan_names_a_warning_that_becomes_a_failure()
     {
         var before = new NetworkTests();

@@ -14,6 +14,9 @@ internal sealed record Entrance(bool NamesIngress, IReadOnlyList<AddressBlock> B
 
     public bool AdmitsIngressOf(Machine machine, string node) => Admits(machine, node) || machine.Ingresses.Any(Contains);
 
+    /// <summary>Like <see cref="AdmitsIngressOf"/>, if policies also stop the Ingress of a pod's own machine.</summary>
+    public bool AdmitsAddressOf(Machine machine) => machine.Ingresses.Append(machine.Address).Any(Contains);
+
     private bool Contains(IPAddress address) =>
         _ranges.Any(block => block.Range.Contains(address) && !block.Except.Any(part => part.Contains(address)));
 }

@@ -11,6 +11,9 @@ internal static class EntranceRule
     private const string AdmitIngress = $"Admit Hive's Ingress: add a peer with the namespace {IngressPeer.Namespace} "
         + $"and the pod label {IngressPeer.Label}={IngressPeer.Name}.";
 
+    private const string AdmitOrClose = AdmitIngress + " If the policy is meant to close the route, "
+        + "`hive config set policiesBindIngress true` stops the Ingress on the pods' own nodes too, for all policies.";
+
     public static IEnumerable<Trouble> Examine(NamespaceView space)
     {
         if (space.All<NetworkPolicy>().Count == 0) yield break;
@@ -58,7 +61,9 @@ internal static class EntranceRule
 
     private static Trouble? OfIngress(NamespaceView space, Service service, Pod[] pods, Entrance open, int number)
     {
-        if (open.NamesIngress || !StopsAnyNode(space, pods, open, open.AdmitsIngressOf)) return null;
+        if (open.NamesIngress) return null;
+        if (space.Cluster.AllSettings.Get(SettingTable.PoliciesBindIngress)) return OfBoundIngress(space, service, pods[0], open, number);
+        if (!StopsAnyNode(space, pods, open, open.AdmitsIngressOf)) return null;
         string only = OwnNodes(pods);
         string verdict = $"does not admit Hive's Ingress on port {number}, which gets in only from {only}";
         Finding blocked = PolicyText.Blocked(space, pods[0], isIngress: true, verdict);
@@ -68,7 +73,18 @@ internal static class EntranceRule
             .All(machine => space.Budget.Each(nodes, 1 + open.Blocks.Count).Any(node => open.AdmitsIngressOf(machine, node)));
         if (allServe) blocked = blocked with { Severity = Severity.Warning };
         return new Trouble(space.Cluster.NameOf(service), $"the Ingress reaches its pods only from {only}",
-            blocked with { Rule = "ingress-policy", Remedy = AdmitIngress, Would = $"be reached by the Ingress only from {only}" });
+            blocked with { Rule = "ingress-policy", Remedy = AdmitOrClose, Would = $"be reached by the Ingress only from {only}" });
+    }
+
+    private static Trouble? OfBoundIngress(NamespaceView space, Service service, Pod pod, Entrance open, int number)
+    {
+        Machine[] machines = space.Cluster.Machines;
+        int admitted = space.Budget.Each(machines, 1 + open.Blocks.Count).Count(open.AdmitsAddressOf);
+        if (admitted == machines.Length) return null;
+        string nodes = admitted == 0 ? "any node" : "some nodes";
+        Finding blocked = PolicyText.Blocked(space, pod, isIngress: true, $"does not admit Hive's Ingress of {nodes} on port {number}");
+        return new Trouble(space.Cluster.NameOf(service), $"is not reached by the Ingress of {nodes}",
+            blocked with { Rule = "ingress-policy", Remedy = AdmitIngress, Would = $"not be reached by the Ingress of {nodes}" });
     }
 
     /// <summary>A call keeps its source at the pod's own node. Another node gives it that node's address.</summary>

@@ -8,6 +8,7 @@ using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
 using Hive.Network.Nftables;
 using Hive.Network.Pods;
+using Hive.Network.Routes;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 using Hive.Platform.Loops;
@@ -245,10 +246,22 @@ internal sealed class PolicyEnforcer : IDisposable
         _invalid = invalid;
     }
 
-    private NftContents ContentsOf(NodePolicies policies, NftFamily family) => PolicyRuleset.Write(
-        policies, _pods.AddressesIn(family.Family), _pods.Nodes.Where(node => node.Family == family.Family)
-            .Select(node => AddressRange.Gateway(node.Pods)), family, _pods.Nodes.Select(node => IngressPeer.AddressIn(node.Pods)),
-        _pods.Nodes.Select(node => node.Address).Where(address => !address.Equals(_options.Address)).Concat(PrivateAddresses()));
+    private NftContents ContentsOf(NodePolicies policies, NftFamily family)
+    {
+        IReadOnlyDictionary<PodUid, IPAddress> addresses = _pods.AddressesIn(family.Family);
+        NodeRange[] nodes = [.. _pods.Nodes.Where(node => node.Family == family.Family)];
+        IEnumerable<IPAddress> dns = nodes.Select(node => AddressRange.Gateway(node.Pods));
+        IEnumerable<IPAddress> proxies = _pods.Nodes.Select(node => IngressPeer.AddressIn(node.Pods));
+        IEnumerable<IPAddress> others = _pods.Nodes.Select(node => node.Address).Where(address => !address.Equals(_options.Address));
+        NftContents contents = PolicyRuleset.Write(policies, addresses, dns, family, proxies, others.Concat(PrivateAddresses()));
+        if (!_options.Settings().Get(SettingTable.PoliciesBindIngress)) return contents;
+
+        IPAddress[] sources = [.. nodes.Where(node => node.Node == _options.Node).SelectMany(ProxySourcesOf)];
+        PolicyRuleset.RestrictOwnProxy(contents, policies, addresses, sources);
+        return contents;
+    }
+
+    private static IPAddress[] ProxySourcesOf(NodeRange node) => [node.Router ?? node.Address, IngressPeer.AddressIn(node.Pods)];
 
     /// <summary>True for an answer from a queen that is behind.</summary>
     private bool IsOutdated(ReceivedPolicies received) =>

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using Hive.Drone.Pods;
+using Hive.Network.Encryption;
 using Hive.Network.Nftables;
 using Hive.Objects;
 using Hive.Objects.Contracts;
@@ -22,6 +23,9 @@ public static class PolicyRuleset
     /// policy judges it before that, by the address that the pod has called.
     /// </summary>
     private const string Entrances = "entrances";
+
+    /// <summary>Leads from the address of a pod to the rules for the proxy of its own node.</summary>
+    private const string OwnProxy = "own-proxy";
     private static readonly ImmutableArray<string> DnsTransports = ["tcp", "udp"];
 
     /// <summary>
@@ -39,6 +43,7 @@ public static class PolicyRuleset
             table {{ip}} {{table}} {
               map {{Ingress}} { type {{family.Type}} : verdict; }
               map {{Egress}} { type {{family.Type}} : verdict; }
+              map {{OwnProxy}} { type {{family.Type}} : verdict; }
               set {{DnsServers}} { type {{family.Type}}; }
               set {{NoDns}} { type {{family.Type}} . inet_proto; }
               set {{Entrances}} { type {{family.Type}}; }
@@ -69,6 +74,11 @@ public static class PolicyRuleset
                 ct direction reply accept
                 ct state related accept
                 {{ip}} daddr vmap @{{Ingress}}
+              }
+              chain from-proxy {
+                # Each socket of the proxy has one of these marks.
+                type filter hook output priority 10; policy accept;
+                meta mark { {{TunnelMark.Text}}, {{IngressMark.Text}} } {{ip}} daddr vmap @{{OwnProxy}}
               }
               chain to-node {
                 # A pod may always reach its own node, as in Kubernetes. Only its DNS, which other clusters run in pods, is subject to policies.
@@ -126,6 +136,26 @@ public static class PolicyRuleset
             }
         }
         return contents;
+    }
+
+    /// <summary>Lets the policies judge this node's proxy, as they judge the proxies of other nodes.</summary>
+    /// <param name="sources">The addresses from which this proxy calls the pods of other nodes.</param>
+    public static void RestrictOwnProxy(
+        NftContents contents, NodePolicies policies, IReadOnlyDictionary<PodUid, IPAddress> addresses, IPAddress[] sources)
+    {
+        bool Admits(Allowance allowed) =>
+            allowed.AdmitsIngress || allowed.Blocks.Concat(allowed.BlocksIPv6 ?? []).Any(block => sources.Any(block.Contains));
+        string[] PortsOf(PolicyRules rules) => [.. rules.Allowed.Where(Admits).SelectMany(allowed => WritePorts(allowed.Ports))];
+
+        Dictionary<string, string[]> ports = policies.Rules.ToDictionary(rules => rules.Id, PortsOf);
+        foreach (PodPolicies pod in policies.Pods)
+        {
+            if (pod.Ingress is not { } selected || !addresses.TryGetValue(new PodUid(pod.Uid), out IPAddress? address)) continue;
+            string chain = $"{OwnProxy}/{NftFamily.InName(address)}";
+            IEnumerable<string> admitted = selected.SelectMany(id => ports[id]).Distinct(StringComparer.Ordinal);
+            contents.Chains[chain] = [.. admitted.Select(port => $"{port}accept"), "meta l4proto tcp reject with tcp reset"];
+            contents.Claim(OwnProxy, $"{address}", $"goto {chain}");
+        }
     }
 
     /// <summary>The policy of some rules. An older queen names it only in their id.</summary>

@@ -11,6 +11,9 @@ internal sealed record Entrance(string Name, string Place, string Address, int P
 {
     public const string NoAnswer = "no answer";
 
+    /// <summary>The proxy has reached no pod, with the status 502 or 504.</summary>
+    public const string NoPod = "no pod";
+
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(3);
 
     /// <summary>The caller's own address. Null lets its kernel choose.</summary>
@@ -31,6 +34,7 @@ internal sealed record Entrance(string Name, string Place, string Address, int P
     {
         LastAnswer = answer;
         if (answer.Split("\r\n\r\n", 2) is not [var head, var body] || head.Split(' ') is not [_, var status, ..]) return NoAnswer;
+        if (status is "502" or "504") return NoPod;
         return status == "200" ? body.Trim() : status;
     }
 

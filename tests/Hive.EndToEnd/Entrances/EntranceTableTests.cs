@@ -31,6 +31,7 @@ public sealed class EntranceTableTests : HomeCluster
         ("a route's policy object", "policy.test", "503"),
         ("a private Gateway", "internal.test", "404"),
         ("a host's owner", "shop.test", "web"),
+        ("a network policy", "guarded.test", Entrance.NoPod),
     ];
 
     private readonly List<string> _faults = [];
@@ -97,10 +98,15 @@ public sealed class EntranceTableTests : HomeCluster
         await AttemptToTakeHostAsync("shop", "shop.test");
         await AttemptToTakeReservedHostAsync();
         await AddBalancersAsync();
+        await SetAsync("policiesBindIngress", "true");
+        await Cluster.ApplyAsync(IngressOf("guarded", "proxy-connect-timeout: '1'")
+            .Replace("name: web", "name: guarded", StringComparison.Ordinal)
+            .Replace("number: 80", $"number: {GuardedPort}", StringComparison.Ordinal));
         ListEntrances(tunnel, guarded, await ClusterAddressOfAsync("kube-system", "hive-ingress"));
         await Site.RunAsync(Site.Client, $"ip route add 10.43.0.0/16 via {Site.Address(1)}");
 
         await Task.WhenAll(_toGuarded.Select(entrance => UntilAsync(entrance, Open, "guarded")));
+        await UntilAsync(FromInternet(Site.Address(2)), "guarded.test", "guarded");
         await Cluster.ApplyAsync("""
             apiVersion: networking.k8s.io/v1
             kind: NetworkPolicy
