@@ -29,6 +29,23 @@ public sealed class IngressTableTests
         Assert.Equal(matches, Build(Ingress("i", 1, ("", type, path, "web"))).Find("any.example.com", request) is not null);
 
     [Theory]
+    [InlineData("ImplementationSpecific", "/login", "web", "/login.php", "guarded")]
+    [InlineData("ImplementationSpecific", "/login", "web", "/login-help/a", "open")]
+    [InlineData("ImplementationSpecific", "/login", "other", "/login.php", "open")]
+    [InlineData("ImplementationSpecific", "/login/", "web", "/login.php", "open")]
+    [InlineData("Prefix", "/login", "web", "/login.php", "open")]
+    public void Protection_of_a_path_covers_longer_names_of_the_same_Service(
+        string type, string path, string service, string request, string expected)
+    {
+        Ingress guarded = Ingress("guarded", 1, ("a.com", type, path, service));
+        var range = StringMap.Of(("nginx.ingress.kubernetes.io/whitelist-source-range", "10.0.0.0/24"));
+        guarded = guarded with { Metadata = guarded.Metadata with { Annotations = range } };
+        Ingress open = Ingress("open", 2, ("a.com", "Prefix", "/", "web"), ("a.com", "Prefix", "/login-help", "web"));
+
+        Assert.Equal(expected, Build(guarded, open).Find("a.com", request)?.Ingress);
+    }
+
+    [Theory]
     [InlineData("bar.foo.com", "wild")]
     [InlineData("baz.bar.foo.com", "all")]
     [InlineData("foo.com", "all")]

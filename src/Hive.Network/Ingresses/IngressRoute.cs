@@ -93,6 +93,9 @@ public sealed record IngressRoute(string Path, bool IsExact, bool IsDefault, boo
     /// <summary>If set, the Ingress was not parsed, and the route matches all paths with this start.</summary>
     internal string? ClosedStart { get; init; }
 
+    /// <summary>True if the route is protected, and ingress-nginx would match it with every path that begins like its own.</summary>
+    internal bool GuardsLongerNames { get; init; }
+
     /// <summary>The pods of the external authentication. Null unless its address names a Service.</summary>
     public IngressTarget? AuthService { get; init; }
 

@@ -52,6 +52,8 @@ public sealed class IngressTable
 
     private HashSet<string> PatternHosts => field ??= [.. Routes.Where(route => route.Pattern is not null).Select(route => route.Host)];
 
+    private IngressRoute[] LooseGuards => field ??= [.. Routes.Where(route => route.GuardsLongerNames)];
+
     private bool HasListeners { get; init; }
 
     private Dictionary<string, StrongBox<uint>> Turns { get; init; } = [];
@@ -147,7 +149,8 @@ public sealed class IngressTable
             {
                 if (hasIngressRules && !route.IsDefault) continue;
                 if (!(budget?.Matches(route, path) ?? route.Matches(path))) continue;
-                if (route.Gateway is not { } entry || (request is not null && entry.Admits(host, request, usesTlsListeners))) return route;
+                bool isAdmitted = route.Gateway is not { } entry || (request is not null && entry.Admits(host, request, usesTlsListeners));
+                if (isAdmitted) return LooseGuards.Length == 0 ? route : FindGuard(host, path, route) ?? route;
             }
             hasIngressRules |= routes.Any(route => !route.IsDefault && route.Gateway is null);
         }
@@ -158,6 +161,21 @@ public sealed class IngressTable
 
     /// <summary>True if <see cref="Find"/> may run a user's pattern for this host.</summary>
     internal bool HasPatterns(string host) => PatternHosts.Count > 0 && PatternHosts.Overlaps(IngressHosts.Of(host));
+
+    /// <summary>
+    /// Finds the route that ingress-nginx would choose, if the found one leads past its protection to the same Service.
+    /// So <c>/login</c> also protects <c>/login.php</c>. Returns null if there is none.
+    /// </summary>
+    private IngressRoute? FindGuard(string host, string path, IngressRoute found)
+    {
+        bool Protects(IngressRoute guard) =>
+            guard.Target.Service == found.Target.Service
+            && guard.Path.Length > found.Path.Length
+            && path.StartsWith(guard.Path, StringComparison.Ordinal)
+            && (guard.Host == found.Host || guard.Host == host);
+
+        return LooseGuards.Where(Protects).MaxBy(guard => guard.Path.Length);
+    }
 
     private bool HasTlsListener(string host) => GatewayHosts.Over(host)
         .SelectMany(name => _hosts.TryGetValue(name, out ImmutableArray<IngressRoute> routes) ? routes : [])
@@ -208,7 +226,14 @@ public sealed class IngressTable
                 Regex? pattern = parsed.PatternOf(path, !parsed.IsClosed && patternHosts.Contains(host));
                 bool isExact = pattern is null && path.PathType == PathType.Exact;
                 string text = PathPattern.BytesOf(isExact || pattern is not null ? path.Path : path.Path.TrimEnd('/'));
-                yield return Route(host, path.Backend) with { Path = text, IsExact = isExact, Pattern = pattern };
+                bool isLoose = pattern is null && path.PathType is not (PathType.Exact or PathType.Prefix) && !path.Path.EndsWith('/');
+                yield return Route(host, path.Backend) with
+                {
+                    Path = text,
+                    IsExact = isExact,
+                    Pattern = pattern,
+                    GuardsLongerNames = isLoose && options.IsGuarded,
+                };
             }
         }
         if (ingress.Spec.DefaultBackend is not { } backend) yield break;
