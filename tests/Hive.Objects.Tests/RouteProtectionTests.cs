@@ -12,6 +12,17 @@ public sealed class RouteProtectionTests
     private static readonly IngressState State = new() { GatewayClasses = ["hive"], Tolerated = [] };
 
     [Fact]
+    public void Long_selector_closes_only_its_own_namespace()
+    {
+        PolicyEntry huge = new("a", "SecurityPolicy", "1", new string('x', 5000)), small = new("b", "SecurityPolicy", "1");
+        (string Namespace, PolicyEntry Entry)[] entries = [("greedy", huge), ("shop", small)];
+
+        IEnumerable<string> written = PolicyEntry.Write(entries.ToLookup(one => one.Namespace, one => one.Entry), mostCharacters: 1000);
+
+        Assert.Equal(["b", PolicyTarget.AllOf("greedy").Mark], written.Select(text => PolicyEntry.Read(text)!.TargetMark));
+    }
+
+    [Fact]
     public void Range_of_the_infrastructure_does_not_widen_that_of_its_Gateway()
     {
         CustomObject gateway = Read($"metadata: {{name: main, annotations: {{{Range}: 10.0.0.0/24}}}}, "

@@ -31,6 +31,21 @@ public sealed record PolicyEntry(string TargetMark, string Kind, string Version,
         return new(target.Mark, policy.Kind, GatewayApi.MarkOf(policy), selector);
     }
 
+    /// <summary>If the entries are too long, each of the largest namespaces gets one entry, which closes all of its routes.</summary>
+    public static IEnumerable<string> Write(ILookup<string, PolicyEntry> byNamespace, int mostCharacters)
+    {
+        static long LengthOf(IEnumerable<PolicyEntry> entries) => entries.Distinct().Sum(entry => (long)entry.ToString().Length);
+
+        long used = 0;
+        foreach (IGrouping<string, PolicyEntry> entries in byNamespace.OrderBy(LengthOf))
+        {
+            used += LengthOf(entries);
+            PolicyEntry forAll = new(PolicyTarget.AllOf(entries.Key).Mark, entries.First().Kind, Version: "");
+            IEnumerable<PolicyEntry> kept = used <= mostCharacters ? entries.Distinct() : [forAll];
+            foreach (PolicyEntry entry in kept) yield return entry.ToString();
+        }
+    }
+
     /// <summary>Reads the form of <see cref="ToString"/>. Returns null if the text is malformed.</summary>
     public static PolicyEntry? Read(string text) =>
         text.Split('=') is [var mark, var kind, var version, var selector] ? new(mark, kind, version, selector) : null;

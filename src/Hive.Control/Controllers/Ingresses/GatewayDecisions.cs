@@ -7,7 +7,7 @@ internal sealed class GatewayDecisions(IView view)
 {
     /// <summary>These bounds keep the state within the size of a Service's annotations.</summary>
     public const int MostAddresses = 32;
-    private const int MostTargetsInNamespace = 200, MostTolerated = 5000;
+    private const int MostPolicyCharacters = 100_000, MostTolerated = 5000;
 
     public GatewaySource SourceFor(IngressState state) => new(state, Scan, name => view.Find<Namespace>("", name)?.Value);
 
@@ -66,21 +66,15 @@ internal sealed class GatewayDecisions(IView view)
         return view.All<Service>().Any(service => Has(service.Value)) ? "a Service" : null;
     }
 
-    /// <summary>A namespace with too many targets gets one entry, which closes all of its routes.</summary>
     private IEnumerable<string> ListPolicies()
     {
-        var targets =
+        var entries =
             from definition in view.All<CustomResourceDefinition>()
             where RoutePolicies.IsDefinedBy(definition.Value)
             from policy in view.AllOf(definition.Key.Name).Select(one => one.Object).OfType<CustomObject>()
             where policy.Namespace.Length > 0 && RoutePolicies.HasTargets(policy) && RoutePolicies.Protects(policy)
             from target in RoutePolicies.TargetsOf(policy)
-            select (Target: target, Policy: policy);
-        foreach (var ofNamespace in targets.GroupBy(one => one.Target.Namespace, one => PolicyEntry.Of(one.Target, one.Policy)))
-        {
-            PolicyEntry[] entries = [.. ofNamespace.Distinct()];
-            if (entries.Length > MostTargetsInNamespace) entries = [new(PolicyTarget.AllOf(ofNamespace.Key).Mark, entries[0].Kind, "")];
-            foreach (PolicyEntry entry in entries) yield return entry.ToString();
-        }
+            select (target.Namespace, Entry: PolicyEntry.Of(target, policy));
+        return PolicyEntry.Write(entries.ToLookup(one => one.Namespace, one => one.Entry), MostPolicyCharacters);
     }
 }
