@@ -81,6 +81,16 @@ public sealed class RemedyCommandTests(SmallCluster small) : IClassFixture<Small
     }
 
     [Theory]
+    [InlineData("true", 1)]
+    [InlineData("false", 0)]
+    public void A_drain_names_a_pod_that_keeps_files_outside_its_volumes(string keepsFiles, int warnings)
+    {
+        var pod = new Pod { Metadata = new() { Annotations = StringMap.Of((KeptFiles.Annotation, keepsFiles)) } };
+
+        Assert.Equal(warnings, DrainPlan.Of([pod], losesPods: true, losesFiles: true).Warnings.Count());
+    }
+
+    [Theory]
     [InlineData("ReplicaSet", "{}", "only Deployments")]
     [InlineData("Deployment", "{'paused':true}", "paused")]
     [InlineData("DaemonSet", "{'updateStrategy':{'type':'OnDelete'}}", "OnDelete")]

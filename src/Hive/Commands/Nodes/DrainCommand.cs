@@ -59,6 +59,7 @@ internal sealed class DrainCommand(KubernetesClient client, string node, bool lo
             if (!list.Ok) return Fail([list.Message]);
             DrainPlan plan = DrainPlan.Of(PodsIn(list), losesPods, losesFiles);
             if (plan.Refusals.Count > 0) return Fail(plan.Refusals);
+            foreach (string warning in plan.Warnings.Where(_said.Add)) ConsoleReporter.Instance.Warn(warning);
             List<string> volumes = plan.Evicted.Count == 0 ? await standbys.FindUnfinishedAsync() : [];
             if (plan.Evicted.Count == 0 && volumes.Count == 0) break;
             if (isLate) return Fail(plan.Evicted.Select(Straggler).Concat(volumes));

@@ -6,6 +6,10 @@ namespace Hive.Commands.Nodes;
 /// <param name="Refusals">The losses that the caller has not allowed. Nothing may be evicted unless this is empty.</param>
 internal sealed record DrainPlan(IReadOnlyList<Pod> Evicted, IReadOnlyList<string> Refusals)
 {
+    /// <summary>The losses that no option controls.</summary>
+    public IEnumerable<string> Warnings => Evicted.Where(pod => IsAtWork(pod) && KeptFiles.AreWanted(pod))
+        .Select(pod => $"the files that {NameOf(pod)} has written outside its volumes end with it, as with a new version");
+
     public static DrainPlan Of(IEnumerable<Pod> pods, bool losesPods, bool losesFiles)
     {
         Pod[] evicted = [.. pods.Where(pod => !MirrorPod.Is(pod) && ControllerOf(pod)?.Kind != "DaemonSet")];

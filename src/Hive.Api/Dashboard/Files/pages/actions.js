@@ -81,6 +81,7 @@ async function drain({ object, path }) {
     make('p', {}, `The node takes no new pods, and ${count(pods.length, 'pod')} will be evicted. Pods of DaemonSets stay.`),
     warning('No controller brings these back', pod => !owner(pod)),
     warning('These lose the data of their emptyDir volumes', uses('emptyDir')),
+    warning('These lose the files outside their volumes', pod => pod.metadata.annotations?.['hive.io/keep-files'] === 'true'),
     warning('These wait for the node, if their volumes lie on it', uses('persistentVolumeClaim')),
   ];
   if (!await ask(`Drain ${object}?`, told, 'Drain it', 'danger')) return '';
