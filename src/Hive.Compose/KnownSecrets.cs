@@ -14,6 +14,12 @@ public sealed record KnownSecrets(IReadOnlyList<Secret> Present, byte[] Salt)
     /// <summary>Without a cluster, the names follow from the content alone, so that the same files give the same manifests.</summary>
     public static KnownSecrets None { get; } = new([], []);
 
+    /// <summary>False while a node runs version 0.3.0, which needs a shell in the image for a hidden health check or hook.</summary>
+    public bool NodesReadHiddenCommands { get; init; } = true;
+
+    /// <summary>True if the objects go to a cluster. Otherwise the user wants to read and edit them.</summary>
+    internal bool HasViewers => Salt.Length > 0;
+
     /// <summary>Returns a digest that only a reader of the salt can compare with files.</summary>
     public string Conceal(string digest) => Convert.ToHexStringLower(HMACSHA256.HashData(Salt, Encoding.UTF8.GetBytes(digest)));
 

@@ -53,6 +53,7 @@ public sealed class SurroundingsTests
     [Theory]
     [InlineData("{name: DB_URL, value: 'postgres://user:secret@db:80/orders'}", Closed, "would not reach service/db in shop")]
     [InlineData("{name: DB_HOST, value: db}", Closed, "would not reach service/db in shop")]
+    [InlineData("{name: DB_URL, valueFrom: {secretKeyRef: {name: login, key: url}}}", Closed, "would not reach service/db in shop")]
     [InlineData("{name: ROLE, value: db}", Closed, null)]
     [InlineData("{name: URL, value: 'https://db.shop.example.com'}", Closed, null)]
     [InlineData("{name: A, value: b}", "{kind: NetworkPolicy, metadata: {name: mute}, spec: {podSelector: {}, policyTypes: [Egress]}}",
@@ -61,6 +62,7 @@ public sealed class SurroundingsTests
     {
         var before = new World();
         StartDatabase();
+        _world.Put($"{{kind: Secret, metadata: {{name: login}}, data: {{url: {Convert.ToBase64String("postgres://ann:x@db:80"u8)}}}}}");
         _world.Deploy("front", "a", Front("info", variable));
         _world.PodOf("front", "a", Front("info", variable));
         _world.Put(policy);

@@ -8,7 +8,7 @@ namespace Hive.Compose;
 /// </summary>
 internal sealed partial class Passwords(Element service)
 {
-    private const string Word = "(PASS(WORD|WD|PHRASE)?|_PWD?|SECRET|TOKEN|KEY|CREDENTIAL|SALT)S?";
+    private const string Word = "(PASS(WORD|WD|PHRASE)?|_PWD?|SECRET|TOKEN|KEY|CREDENTIAL|SALT|_PIN|LICEN[CS]E|WEBHOOK)S?";
 
     /// <summary>A shorter value, such as <c>yes</c>, is a switch, and would be found in many texts.</summary>
     private const int Shortest = 4;
@@ -19,6 +19,9 @@ internal sealed partial class Passwords(Element service)
         .Where(value => value.Length >= Shortest && value is not ("true" or "false"))];
 
     public static bool IsName(string variable) => SecretName().IsMatch(variable) && !PathName().IsMatch(variable);
+
+    /// <summary>True for ordinary words and short numbers, also as a path or an address. Tokens and logins have another form.</summary>
+    public static bool IsPlainSetting(string value) => Separator().Split(value).All(PlainWord().IsMatch);
 
     /// <summary>True if a value, or the words of a list, have a password.</summary>
     public bool AreIn(Element? value)
@@ -39,6 +42,14 @@ internal sealed partial class Passwords(Element service)
 
     [GeneratedRegex(Word + "(?![A-Z])|AUTH$", RegexOptions.IgnoreCase)]
     private static partial Regex SecretName();
+
+    /// <summary>A colon separates only a scheme or a port.</summary>
+    [GeneratedRegex(@"[ ,./_-]|://|:(?=\d{1,5}(?:/|$))")]
+    private static partial Regex Separator();
+
+    /// <summary>Such as <c>debug</c>, <c>Berlin</c>, <c>UTC</c>, <c>8080</c> or <c>db1</c>.</summary>
+    [GeneratedRegex(@"^([A-Z]?[a-z]{0,16}|[A-Z]{1,8}|\d{1,5}|[a-z]{1,3}\d)\z")]
+    private static partial Regex PlainWord();
 
     [GeneratedRegex("_(FILE|PATH|DIR)$", RegexOptions.IgnoreCase)]
     private static partial Regex PathName();

@@ -5,12 +5,15 @@ using Hive.Objects.Yaml;
 namespace Hive.Compose;
 
 /// <summary>
-/// Moves the passwords of a finished pod into Secrets, because more users may read a pod. A command with
-/// a password is hidden as a whole, so that the place of a hidden word gives no hint.
+/// Moves the passwords of a finished pod into Secrets, because more users may read a pod. Any word of a
+/// command or a file can be a password, so a cluster gets all of them in Secrets. Manifests for the user
+/// hide only those with a recognized password.
 /// </summary>
 internal sealed class HiddenPasswords(ServiceScope service)
 {
     private readonly Passwords _passwords = new(service.Source);
+
+    private readonly bool _hidesAll = service.Project.Secrets.HasViewers;
 
     /// <summary>The container's further variables, whose values are in Secrets.</summary>
     private readonly List<EnvVar> _added = [];
@@ -22,8 +25,12 @@ internal sealed class HiddenPasswords(ServiceScope service)
         EnvVar[] readable = HideVariables(container.Env);
         string[] entrypoint = HideWords(container.Command, "entrypoint");
         string[] arguments = HideWords(container.Args, "command");
-        Probe? readiness = HideProbe(container.ReadinessProbe), startup = HideProbe(container.StartupProbe);
-        Lifecycle? hooks = HideHooks(container.Lifecycle);
+
+        // A Job must not depend on the versions of the nodes, because it would run again after their upgrade.
+        bool isJob = pod.RestartPolicy == RestartPolicy.Never;
+        bool hidesChecks = _hidesAll && (isJob || service.Project.Secrets.NodesReadHiddenCommands);
+        Probe? readiness = HideProbe(container.ReadinessProbe, hidesChecks), startup = HideProbe(container.StartupProbe, hidesChecks);
+        Lifecycle? hooks = HideHooks(container.Lifecycle, hidesChecks);
         Volume[] volumes = HideConfigs(pod.Volumes);
         container = container with
         {
@@ -37,12 +44,12 @@ internal sealed class HiddenPasswords(ServiceScope service)
         return pod with { Containers = [container], Volumes = volumes };
     }
 
-    /// <summary>Leaves out the labels that get a password from a variable. No program on a node reads labels.</summary>
+    /// <summary>Leaves out the labels with a password. No program on a node reads labels.</summary>
     public ObjectMeta DropFrom(ObjectMeta metadata)
     {
         static bool IsForLogin(string key) => Passwords.IsName(key) || key.Contains("auth.users", StringComparison.OrdinalIgnoreCase);
-        bool HasPassword(Element label) =>
-            label.HasPassword || (label.IsFromVariable && (IsForLogin(label.Key) || _passwords.AreIn(label)));
+        bool LooksLikePassword(Element label) => IsForLogin(label.Key) || _passwords.AreIn(label);
+        bool HasPassword(Element label) => label.HasPassword || ((_hidesAll || label.IsFromVariable) && LooksLikePassword(label));
 
         IEnumerable<Element> ofDeploy = service["deploy"]?.EntriesOf("labels") ?? [];
         Element[] labels = [.. service.Source.EntriesOf("labels"), .. service.Source.EntriesOf("annotations"), .. ofDeploy];
@@ -61,10 +68,12 @@ internal sealed class HiddenPasswords(ServiceScope service)
     /// <summary>Returns the variables that stay as they are.</summary>
     private EnvVar[] HideVariables(IReadOnlyList<EnvVar> variables)
     {
-        bool HasPassword(EnvVar variable) =>
-            variable.Value.Length > 0 && (Passwords.IsName(variable.Name) || _passwords.AreIn(service["environment"]?[variable.Name]));
+        bool MayHavePassword(EnvVar variable) =>
+            Passwords.IsName(variable.Name)
+            || _passwords.AreIn(service["environment"]?[variable.Name])
+            || (_hidesAll && !Passwords.IsPlainSetting(variable.Value));
 
-        EnvVar[] hidden = [.. variables.Where(HasPassword)];
+        EnvVar[] hidden = [.. variables.Where(variable => variable.Value.Length > 0 && MayHavePassword(variable))];
         if (hidden.Length > 0) AddVariables("passwords", hidden.ToDictionary(one => one.Name, one => Programs.Plain(one.Value)));
         return [.. variables.Except(hidden)];
     }
@@ -74,23 +83,27 @@ internal sealed class HiddenPasswords(ServiceScope service)
     private string[] HideWords(IReadOnlyList<string> words, string key)
     {
         // With an empty entrypoint, the command has taken its place.
-        bool hasPassword = _passwords.MayBeIn(service["entrypoint"]) || _passwords.MayBeIn(service["command"]);
-        if (!hasPassword || words.Count == 0) return [.. words];
+        bool isHidden = _hidesAll || _passwords.MayBeIn(service["entrypoint"]) || _passwords.MayBeIn(service["command"]);
+        if (!isHidden || words.Count == 0) return [.. words];
         string[] names = [.. words.Select((_, index) => $"HIVE_{key.ToUpperInvariant()}_{index}")];
         AddVariables(key, names.Zip(words.Select(Programs.Plain)).ToDictionary());
         return [.. names.Select(name => $"$({name})")];
     }
 
-    private Probe? HideProbe(Probe? probe)
+    private Probe? HideProbe(Probe? probe, bool hidesAll)
     {
-        if (probe?.Exec is not { } exec || !_passwords.MayBeIn(service["healthcheck"]!["test"])) return probe;
+        if (probe?.Exec is not { } exec) return probe;
+        if (!hidesAll && !_passwords.MayBeIn(service["healthcheck"]!["test"])) return probe;
         return probe with { Exec = AddSecretCommand(exec.Command.Select(Programs.Plain), "healthcheck") };
     }
 
-    private Lifecycle? HideHooks(Lifecycle? hooks)
+    private Lifecycle? HideHooks(Lifecycle? hooks, bool hidesAll)
     {
-        LifecycleHandler? Hide(LifecycleHandler? hook, string key) =>
-            hook?.Exec is { } exec && _passwords.MayBeIn(service[key]) ? hook with { Exec = AddSecretCommand(exec.Command, key) } : hook;
+        LifecycleHandler? Hide(LifecycleHandler? hook, string key)
+        {
+            bool isHidden = hidesAll || _passwords.MayBeIn(service[key]);
+            return isHidden && hook?.Exec is { } exec ? hook with { Exec = AddSecretCommand(exec.Command, key) } : hook;
+        }
 
         if (hooks is null) return null;
         return hooks with { PostStart = Hide(hooks.PostStart, "post_start"), PreStop = Hide(hooks.PreStop, "pre_stop") };
@@ -115,7 +128,7 @@ internal sealed class HiddenPasswords(ServiceScope service)
         return secret;
     }
 
-    /// <summary>Replaces each ConfigMap of the service that has a password by a Secret.</summary>
+    /// <summary>Replaces each ConfigMap of the service that may have a password by a Secret.</summary>
     private Volume[] HideConfigs(IEnumerable<Volume> volumes)
     {
         Dictionary<string, string> secrets = [];
@@ -123,7 +136,7 @@ internal sealed class HiddenPasswords(ServiceScope service)
         {
             if (map.Document["data"] is not JsonObject { Count: 1 } data) continue;
             (string key, JsonNode? content) = data.Single();
-            if (!IsConfigFromVariable(key) && !_passwords.AreIn((string)content!)) continue;
+            if (!_hidesAll && !IsConfigFromVariable(key) && !_passwords.AreIn((string)content!)) continue;
             service.Objects.Remove(map);
             var secret = new Secret { Data = OrdinalMap<Bytes>.Empty.With(key, BytesOf((string)content!)) };
             secrets[map.Name] = service.AddVersioned($"{service.Name}-config", secret);

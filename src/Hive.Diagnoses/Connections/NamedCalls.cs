@@ -13,7 +13,8 @@ internal static class NamedCalls
     {
         ClusterView cluster = space.Cluster;
         if (pod.Spec.HostNetwork) return null;
-        foreach (var (name, there, port) in space.Budget.Each(Addresses(container, space.Name).Distinct(), Cost.Examination))
+        Container resolved = SecretVariables.Resolve(space, container);
+        foreach (var (name, there, port) in space.Budget.Each(Addresses(resolved, space.Name).Distinct(), Cost.Examination))
         {
             if (cluster.MayList(KindOf<Service>.Definition, there)
                 && new Connection(pod, there, name, port, cluster.Dns).BlockingPolicy(cluster) is { } blocked)

@@ -32,6 +32,7 @@ internal sealed class Surroundings
     public static IEnumerable<string> HostsOf(NamespaceView space, PodSpec spec)
     {
         IEnumerable<string> own = spec.InitContainers.Concat(spec.Containers)
+            .Select(one => SecretVariables.Resolve(space, one))
             .SelectMany(one => one.Env.Select(variable => variable.Value).Concat(one.Args).Concat(one.Command));
         IEnumerable<string> maps = References.Of(spec).Where(used => used.Kind == KindOf<ConfigMap>.Definition).Select(used => used.Name);
         string[] OfMap(string name) => space.Once("hosts", name, () => WordsIn(space, space.Find<ConfigMap>(name)?.Data.Values ?? []));

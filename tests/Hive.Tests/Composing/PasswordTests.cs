@@ -44,6 +44,45 @@ public sealed class PasswordTests
     public void Other_values_stay_readable(string keys, string value) =>
         Assert.Contains(value, ReadAsViewer(Web(keys, Variables)), StringComparison.Ordinal);
 
+    [Theory]
+    [InlineData("command: mc alias set local http://minio ann summer", "")]
+    [InlineData("entrypoint: [login], command: [summer], x-hive: {job: true}", "")]
+    [InlineData("healthcheck: {test: [CMD, /app, check, summer]}, post_start: [{command: login summer}]", "")]
+    [InlineData("environment: {ADMIN: 'ann:summer', FIRST_USER: summer2027, DSN: 'https://summer@sentry.example/1'}", "")]
+    [InlineData("environment: {NOTIFY: 'https://hooks.example/T01/Xsummer4', OPTIONS: -Dlogin=summer}", "")]
+    [InlineData("configs: [users]", "configs: {users: {content: 'ann summer'}}")]
+    [InlineData("labels: {homepage.widget.key: summer, traefik.http.middlewares.a.basicauth.users: 'ann:summer'}", "")]
+    public void Password_of_an_unknown_form_reaches_a_cluster_only_in_Secrets(string keys, string rest)
+    {
+        SampleProject sample = Web(keys, rest);
+        sample.Secrets = new KnownSecrets([], [1]);
+
+        Assert.DoesNotContain("summer", ReadAsViewer(sample), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("debug")]
+    [InlineData("Europe/Berlin")]
+    [InlineData("db1:5432")]
+    [InlineData("redis://cache.shop:6379/0")]
+    [InlineData("/var/lib/my-app")]
+    public void Plain_setting_stays_readable_in_a_cluster(string value)
+    {
+        SampleProject sample = Web($"environment: {{SETTING: '{value}'}}");
+        sample.Secrets = new KnownSecrets([], [1]);
+
+        Assert.Equal(value, Assert.Single(PodOf(sample).Containers[0].Env).Value);
+    }
+
+    [Fact]
+    public void Health_check_needs_no_shell_on_nodes_of_an_earlier_release()
+    {
+        SampleProject sample = Web("healthcheck: {test: [CMD, /app, check]}");
+        sample.Secrets = new KnownSecrets([], [1]) { NodesReadHiddenCommands = false };
+
+        Assert.Equal(["/app", "check"], PodOf(sample).Containers[0].ReadinessProbe!.Exec!.Command);
+    }
+
     [Fact]
     public async Task Hidden_health_check_gets_the_words_of_the_file()
     {

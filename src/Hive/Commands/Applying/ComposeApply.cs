@@ -32,11 +32,12 @@ internal sealed class ComposeApply
         }
         input.Images = ImageFacts.Gather(written, live, records, input.Source.OneOff);
         input.Running.UnionWith(written.Services.Where(live.IsUp).Select(service => service.Name));
-        input.Secrets = new KnownSecrets([.. live.Secrets], ProjectRecord.ReadSalt(live.Record));
+        bool hasEarlierRelease = await EarlierRelease.IsRunningAsync(context.Client, cancellation);
+        input.Secrets = new([.. live.Secrets], ProjectRecord.ReadSalt(live.Record)) { NodesReadHiddenCommands = !hasEarlierRelease };
         input.PresentJobs = [.. live.UnfailedJobs.Select(job => job.Name)];
         Translation translation = input.Translate();
         await new ClaimFiller(context.Client, input.Namespace, cancellation).CheckAsync(translation.Claims, live);
-        await EarlierRelease.MentionAsync(context.Client, cancellation);
+        if (hasEarlierRelease) EarlierRelease.Mention();
         ClaimFiller.MentionCopies(translation.Claims, live, input);
         var change = new ProjectChange(input, live, translation, live.OrphansExceptCommands(removesOrphans));
         change.Check();

@@ -32,6 +32,8 @@ internal sealed class FrontCalls(KubernetesClient client, CancellationToken canc
 
     private const string Show = "show() { [ -f \"$1\" ] && cat \"$1\" && echo; }";
 
+    private const string ShowIfSettings = "case $word in *.conf|*Caddyfile) show \"${word#*=}\";; esac";
+
     private const string UpgradeHeaders =
         "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: aGl2ZS13YWl0LXRyaWFsIQ==\r\n";
 
@@ -48,9 +50,9 @@ internal sealed class FrontCalls(KubernetesClient client, CancellationToken canc
         Container server = pod.Spec.Containers[0];
         string[] words = [.. server.Command.Concat(server.Args)];
 
-        // The words of a command that may have a password are in the container's variables.
+        // The words of a hidden command are in the container's variables.
         IEnumerable<string> hidden = server.Env.Where(one => words.Contains($"$({one.Name})")).Select(one => "$" + one.Name);
-        string named = $"for file in \"$@\" {string.Join(' ', hidden)}; do case $file in *.conf|*Caddyfile) show \"$file\";; esac; done";
+        string named = $"for word in \"$@\" {string.Join(' ', hidden)}; do {ShowIfSettings}; done";
         string first = $"{Show}; for file in {UsualFiles}; do show \"$file\"; done; {named}";
         if (await RunAsync(pod, [first, "sh", .. words.SelectMany(word => word.Split(' ', '='))]) is not { } text) return null;
 
