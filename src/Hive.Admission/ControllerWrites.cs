@@ -153,7 +153,7 @@ public static class ControllerWrites
     internal static (KindDefinition Kind, HiveObject Value)? TemplateOwner(AdmissionCall call)
     {
         if (!call.IsCreate || !IsController(call.Writer)) return null;
-        OwnerReference? owner = call.New.Metadata.OwnerReferences.FirstOrDefault(reference => reference.Controller == true);
+        OwnerReference? owner = OwnerFacts.ControllerOf(call.New);
         if (owner is null || !KindCatalog.BuiltIn.TryFindKind(owner.ApiVersion, owner.Kind, out KindDefinition? kind)) return null;
         return call.Cluster.All(kind, call.New.Namespace).FirstOrDefault(item => item.Metadata.Uid == owner.Uid) is { } found
             ? (kind, found)

@@ -56,7 +56,7 @@ public static class QuotaCharges
         if (PlainNames.Contains(resource)) yield return new(resource, One);
         var more = item switch
         {
-            Pod { Status.Phase: not (PodPhase.Succeeded or PodPhase.Failed) } pod => Of(pod.Spec),
+            Pod pod when !PodStatuses.HasEnded(pod) => Of(pod.Spec),
             PersistentVolumeClaim claim => Of(claim.Spec),
             Service service => Of(service.Spec),
             DeviceResourceClaim claim => Of(claim.Spec.Devices),

@@ -36,7 +36,7 @@ internal sealed record ClaimFacts(PersistentVolumeClaim Claim, PersistentVolume?
         HashSet<(string, string)> used =
         [
             .. from pod in pods
-               where pod.Metadata.DeletionTimestamp is null && pod.Status.Phase is not (PodPhase.Succeeded or PodPhase.Failed)
+               where PodStatuses.IsActive(pod)
                from name in PodClaims.Of(pod)
                select (pod.Namespace, name),
         ];

@@ -10,7 +10,7 @@ internal static class ClaimGroups
     public static IEnumerable<ClaimFacts[]> Of(IReadOnlyList<ClaimFacts> claims, IEnumerable<Pod> pods)
     {
         Dictionary<string, List<ClaimFacts>> groups = claims.ToDictionary(one => one.Claim.Name, one => new List<ClaimFacts> { one });
-        foreach (Pod pod in pods.Where(pod => pod.Status.Phase is not (PodPhase.Succeeded or PodPhase.Failed)))
+        foreach (Pod pod in pods.Where(pod => !PodStatuses.HasEnded(pod)))
         {
             List<ClaimFacts>[] used = [.. PodClaims.Of(pod).Where(groups.ContainsKey).Select(name => groups[name]).Distinct()];
             List<ClaimFacts> joined = [.. used.Where(group => MayJoin(group[0], pod)).SelectMany(group => group)];

@@ -31,7 +31,7 @@ internal static class Dependents
     /// <summary>The controllers of the pods and of the workload, as far as their references name them.</summary>
     public static IEnumerable<ObjectName> Owners(NamespaceView space, Trouble trouble) =>
         trouble.Pods.Concat(trouble.Workload is { } workload ? [workload.Object] : Array.Empty<HiveObject>())
-            .Select(Workload.ControllerOf).OfType<OwnerReference>().DistinctBy(owner => owner.Uid)
+            .Select(OwnerFacts.ControllerOf).OfType<OwnerReference>().DistinctBy(owner => owner.Uid)
             .Select(owner => space.Cluster.Kinds.TryFindStored(owner.ApiVersion, owner.Kind, out KindDefinition? kind) && kind.Namespaced
                 ? ClusterView.NameOf(kind, space.Name, owner.Name)
                 : null)

@@ -12,7 +12,7 @@ internal static class Wellbeing
         {
             Pod pod when PodStates.IsAwaited(pod) => (Health.Unknown, "It is not ready yet, without a sign of failure."),
             Pod { Status.Phase: PodPhase.Failed } pod => (Health.Unknown, $"It has failed: {PodStates.EndOf(pod)}."),
-            Pod pod => (Health.Healthy, PodStates.IsFinished(pod) ? "It has finished." : "It is ready."),
+            Pod pod => (Health.Healthy, PodStatuses.HasEnded(pod) ? "It has finished." : "It is ready."),
             Job job when FailedJobRule.Failure(job) is { } failure => (Health.Unknown, $"It has failed: {Words.Quote(failure.Message)}."),
             Job or CronJob => (Health.Healthy, ""),
             Service service => OfService(space, service),
@@ -29,7 +29,7 @@ internal static class Wellbeing
     {
         if (!SelectorRule.HasSelector(service)) return (Health.Unknown, "It has no selector, so Hive does not know what is behind it.");
         if (!space.MayList<Pod>()) return (Health.Unknown, "You may not list its pods.");
-        int ready = space.PodsOf(service).Count(PodStates.IsReady);
+        int ready = space.PodsOf(service).Count(PodStatuses.IsReady);
         return (ready > 0 ? Health.Healthy : Health.Unknown, $"{Words.Count(ready, "ready pod")} behind it.");
     }
 

@@ -299,7 +299,7 @@ public sealed class DroneNode
         // Most changes of a pod are caused by the drone's own status. They are not written to the journal.
         bool same = state.Desired is { } old && old.Deleting == pod.Deleting && old.Grace == pod.Grace && state.Wanted
             && HiveJson.Write(old.Pod.Spec).AsSpan().SequenceEqual(HiveJson.Write(pod.Pod.Spec));
-        bool hasEnded = pod.Pod.Status.Phase is PodPhase.Succeeded or PodPhase.Failed && !ignoresEnd;
+        bool hasEnded = PodStatuses.HasEnded(pod.Pod) && !ignoresEnd;
         if (hasEnded && state.Memory.Record.Terminal is null)
         {
             // The journal is lost or old. Containers that had ended must not run again.

@@ -76,11 +76,11 @@ public sealed class DeploymentTests
         int most = 0, least = int.MaxValue;
         _cluster.AtEveryRevision = view =>
         {
-            var living = view.All<Pod>().Where(pod => PodRules.CountsTowardsReplicas(pod.Value)).ToList();
+            var living = view.All<Pod>().Where(pod => PodStatuses.IsActive(pod.Value)).ToList();
             most = Math.Max(most, living.Count);
-            least = Math.Min(least, living.Count(pod => PodRules.IsReady(pod.Value)));
+            least = Math.Min(least, living.Count(pod => PodStatuses.IsReady(pod.Value)));
             Assert.True(living.Count <= replicas + bounds.MaxSurge, $"{living.Count} pods at {view.At}");
-            Assert.True(living.Count(pod => PodRules.IsReady(pod.Value)) >= replicas - bounds.MaxUnavailable,
+            Assert.True(living.Count(pod => PodStatuses.IsReady(pod.Value)) >= replicas - bounds.MaxUnavailable,
                 $"too few available at {view.At}");
         };
         _drones.Pace = pace;

@@ -23,7 +23,7 @@ public sealed class FencingTests
         var set = Samples.StatefulSet("db", 1, claims: claims);
         _cluster.Put(set with { Spec = set.Spec with { Template = set.Spec.Template.Unique(choice) } });
         _cluster.Run(25, _drones.Work);
-        Assert.True(PodRules.IsReady(Database));
+        Assert.True(PodStatuses.IsReady(Database));
         return Database;
     }
 
@@ -118,7 +118,7 @@ public sealed class FencingTests
         _cluster.Remove<PersistentVolumeClaim>("default", "data-db-0");
         _cluster.Run(3, _drones.Work);
 
-        Assert.True(PodRules.IsReady(Database));
+        Assert.True(PodStatuses.IsReady(Database));
     }
 
     [Theory]

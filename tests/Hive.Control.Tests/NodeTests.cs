@@ -28,7 +28,7 @@ public sealed class NodeTests
         Assert.Equal(["node.kubernetes.io/unreachable:NoSchedule", "node.kubernetes.io/unreachable:NoExecute"], Taints("n2"));
         _cluster.Run(4, _drones.Work);
 
-        Assert.Equal(3, _cluster.LivingPods.Count(PodRules.IsReady));
+        Assert.Equal(3, _cluster.LivingPods.Count(PodStatuses.IsReady));
         _cluster.Run(StandIns.ReturnSeconds, _drones.Work);
         Assert.DoesNotContain(_cluster.LivingPods, pod => pod.Spec.NodeName == "n2");
         Assert.Contains(_cluster.All<Event>(), said => said is { Reason: "NodeNotReady", InvolvedObject.Name: "n2" });
@@ -227,7 +227,7 @@ public sealed class NodeTests
         _cluster.Run(2);
         _drones.Lose("n1");
         _cluster.Run(10, _drones.Work);
-        Assert.Contains(_cluster.LivingPods.Where(PodRules.IsReady),
+        Assert.Contains(_cluster.LivingPods.Where(PodStatuses.IsReady),
             pod => pod.Name.StartsWith("hasty", StringComparison.Ordinal) && pod.Spec.NodeName == "n2");
         Assert.Null(_cluster.Get<Pod>("default", "patient").Metadata.DeletionTimestamp);
         _cluster.Run(15);

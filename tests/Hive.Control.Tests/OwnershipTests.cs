@@ -215,7 +215,7 @@ public sealed class OwnershipTests
         _cluster.Change<Pod>("default", "orphan",
             pod => pod with { Metadata = pod.Metadata with { Labels = StringMap.Of(("app", "freed")) } });
         _cluster.Settle();
-        Assert.Null(Ownership.ControllerOf(_cluster.Get<Pod>("default", "orphan")));
+        Assert.Null(OwnerFacts.ControllerOf(_cluster.Get<Pod>("default", "orphan")));
         Assert.Equal(3, _cluster.All<Pod>().Count);
     }
 

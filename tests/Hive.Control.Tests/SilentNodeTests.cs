@@ -22,7 +22,7 @@ public sealed class SilentNodeTests
     {
         _cluster.Put(workload);
         _cluster.Run(4, _drones.Work);
-        var pod = Assert.Single(_cluster.LivingPods, PodRules.IsReady);
+        var pod = Assert.Single(_cluster.LivingPods, PodStatuses.IsReady);
         _drones.Lose(pod.Spec.NodeName);
         _cluster.Settle();
         return pod;
@@ -86,7 +86,7 @@ public sealed class SilentNodeTests
     {
         var old = Strand(Web);
         _cluster.Run(3, _drones.Work);
-        var standIn = _cluster.LivingPods.Single(PodRules.IsReady);
+        var standIn = _cluster.LivingPods.Single(PodStatuses.IsReady);
         _drones.Return(old.Spec.NodeName);
         // For the drone, the pod has been ready all the time.
         _cluster.Change<Pod>("default", old.Name, pod => pod with { Status = old.Status });
@@ -107,11 +107,11 @@ public sealed class SilentNodeTests
         _cluster.Put(Samples.Service("web"));
         var old = Strand(Web);
         _cluster.Run(3, _drones.Work);
-        var standIn = _cluster.LivingPods.Single(PodRules.IsReady);
+        var standIn = _cluster.LivingPods.Single(PodStatuses.IsReady);
 
         _drones.Return(old.Spec.NodeName);
         _cluster.Run(5, _drones.Work);
-        Assert.Equal(2, _cluster.LivingPods.Count(PodRules.IsReady));
+        Assert.Equal(2, _cluster.LivingPods.Count(PodStatuses.IsReady));
         Assert.Equal([standIn.Name], Served());
 
         _cluster.Run(StandIns.SteadySeconds, _drones.Work);
@@ -143,7 +143,7 @@ public sealed class SilentNodeTests
         _drones.Lose(old.Spec.NodeName);
         _cluster.Settle();
 
-        Assert.Contains(_cluster.LivingPods, PodRules.IsReady);
+        Assert.Contains(_cluster.LivingPods, PodStatuses.IsReady);
     }
 
     [Fact]
@@ -156,7 +156,7 @@ public sealed class SilentNodeTests
 
         _cluster.Run(StandIns.ReturnSeconds + 2, _drones.Work);
 
-        Assert.True(PodRules.IsReady(Assert.Single(_cluster.LivingPods)));
+        Assert.True(PodStatuses.IsReady(Assert.Single(_cluster.LivingPods)));
     }
 
     [Fact]
@@ -344,7 +344,7 @@ public sealed class SilentNodeTests
         {
             Node node = _cluster.Get<Node>("", "n3");
             node = node with { Status = node.Status with { Addresses = [new() { Type = "InternalIP", Address = "192.0.2.3" }] } };
-            return (_cluster.LivingPods.Count(PodRules.IsReady), NodeTaints.ReadyStatus(Objects.Contracts.NodeOutline.Of(node)));
+            return (_cluster.LivingPods.Count(PodStatuses.IsReady), NodeTaints.ReadyStatus(Objects.Contracts.NodeOutline.Of(node)));
         }
         foreach (string node in (string[])["n1", "n2", "n3"]) _drones.Lose(node);
         _cluster.Run(20);
@@ -373,7 +373,7 @@ public sealed class SilentNodeTests
         _drones.Lose("n3");
         _cluster.Run(3, _drones.Work);
 
-        Assert.Equal(3, _cluster.LivingPods.Count(pod => PodRules.IsReady(pod) && pod.Spec.NodeName != "n3"));
+        Assert.Equal(3, _cluster.LivingPods.Count(pod => PodStatuses.IsReady(pod) && pod.Spec.NodeName != "n3"));
     }
 
     [Fact]
@@ -385,7 +385,7 @@ public sealed class SilentNodeTests
         _cluster.Run(4);
         _drones.Lose("n3");
         _cluster.Run(3, _drones.Work);
-        Assert.Equal(3, _cluster.LivingPods.Count(pod => PodRules.IsReady(pod) && pod.Spec.NodeName != "n3"));
+        Assert.Equal(3, _cluster.LivingPods.Count(pod => PodStatuses.IsReady(pod) && pod.Spec.NodeName != "n3"));
     }
 
     [Fact]

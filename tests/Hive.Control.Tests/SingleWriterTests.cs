@@ -106,6 +106,6 @@ public sealed class SingleWriterTests
     {
         _cluster.Run(5);
         _cluster.Run(10, _drones.Work);
-        return Assert.Single(_cluster.All<Pod>(), PodRules.IsReady);
+        return Assert.Single(_cluster.All<Pod>(), PodStatuses.IsReady);
     }
 }

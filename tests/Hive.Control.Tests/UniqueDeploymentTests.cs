@@ -108,6 +108,6 @@ public sealed class UniqueDeploymentTests
     {
         _cluster.Run(5);
         _cluster.Run(10, _drones.Work);
-        return [.. _cluster.All<Pod>().Where(PodRules.IsReady)];
+        return [.. _cluster.All<Pod>().Where(PodStatuses.IsReady)];
     }
 }

@@ -54,7 +54,7 @@ public sealed class WorkloadTests
         _cluster.Run(2, _drones.Work);
         int least = 3;
         _cluster.AtEveryRevision = view => least =
-            Math.Min(least, view.All<Pod>().Count(pod => PodRules.CountsTowardsReplicas(pod.Value) && PodRules.IsReady(pod.Value)));
+            Math.Min(least, view.All<Pod>().Count(pod => PodStatuses.IsActive(pod.Value) && PodStatuses.IsReady(pod.Value)));
         _cluster.ChangeSpec<DaemonSet>("default", "agent",
             set => set with { Spec = set.Spec with { Template = set.Spec.Template with { Spec = Samples.Spec("agent:2") } } });
         _cluster.Run(12, _drones.Work);
@@ -136,7 +136,7 @@ public sealed class WorkloadTests
         _cluster.Put(set);
         _cluster.Run(4, _drones.Work);
         ControllerRevision revision = Assert.Single(_cluster.All<ControllerRevision>("default"));
-        Assert.Equal((7, "db"), (revision.Revision, Ownership.ControllerOf(revision)?.Name));
+        Assert.Equal((7, "db"), (revision.Revision, OwnerFacts.ControllerOf(revision)?.Name));
         Assert.Equal("db-earlier", Assert.Single(_cluster.LivingPods).Metadata.Labels.Get("controller-revision-hash"));
     }
 
@@ -211,7 +211,7 @@ public sealed class WorkloadTests
         _drones.Join(Samples.Node("a"));
         _cluster.Put(Samples.Job("sum", completions: 3, parallelism: 2));
         int most = 0;
-        _cluster.AtEveryRevision = view => most = Math.Max(most, view.All<Pod>().Count(pod => PodRules.CountsTowardsReplicas(pod.Value)));
+        _cluster.AtEveryRevision = view => most = Math.Max(most, view.All<Pod>().Count(pod => PodStatuses.IsActive(pod.Value)));
         _cluster.Run(8, () => { _drones.Work(); End(PodPhase.Succeeded); });
         var job = _cluster.Get<Job>("default", "sum");
         Assert.Equal((3, 0, 0, 2), (job.Status.Succeeded, job.Status.Failed, job.Status.Active, most));

@@ -19,7 +19,7 @@ public static class ConfinementChecks
     /// <summary>What a pod has that runs from before the confinement. Its users reach the node through it.</summary>
     public static IEnumerable<string> OfRunning(Pod pod)
     {
-        if (pod.Status.Phase is PodPhase.Succeeded or PodPhase.Failed) return [];
+        if (PodStatuses.HasEnded(pod)) return [];
         bool isUnisolated = !Confinement.IsConfined(pod)
             && PodSecurity.Images(pod.Spec).Any(image => image.StartsWith("hive.io/", StringComparison.Ordinal));
         return isUnisolated ? Of(pod.Spec).Append("run a built-in image without isolation (a new pod gets that)") : Of(pod.Spec);
@@ -70,7 +70,7 @@ public static class ConfinementChecks
     private static IEnumerable<string> OfEndpoints(HiveObject item, IClusterReader cluster)
     {
         IEnumerable<string> own = cluster.All<Pod>(item.Metadata.Namespace)
-            .Where(pod => pod.Status.Phase is not (PodPhase.Succeeded or PodPhase.Failed))
+            .Where(pod => !PodStatuses.HasEnded(pod))
             .SelectMany(pod => pod.Status.PodIPs, (_, address) => address.Ip);
         return EndpointTargets.AddressesOf(item).Select(address => address.Text).Except(own)
             .Select(address => $"lead a Service to {address}, which is none of its pods");

@@ -104,7 +104,7 @@ public sealed class StatusBatches(ObjectStorage storage, StoreClient store, ApiL
         HashSet<string> told = [.. next.Conditions.Select(condition => condition.Type)];
         // The drone leaves these out once a resize is complete.
         told.UnionWith([PodConditionType.PodResizePending, PodConditionType.PodResizeInProgress]);
-        bool ended = pod.Status.Phase is "Succeeded" or "Failed" && next.Phase is not ("Succeeded" or "Failed");
+        bool ended = PodStatuses.HasEnded(pod) && !PodStatuses.IsFinal(next.Phase);
         if (ended) return StatusErrors.BadRequest($"a pod that is {pod.Status.Phase} cannot become {next.Phase}");
         return pod with
         {

@@ -89,7 +89,7 @@ public sealed class EvictionBudgets(ObjectStorage storage, StoreClient store, Ob
     // A pod that is not ready does not count if enough others are healthy.
     private static bool CountsAsDisruption(PodDisruptionBudget budget, Pod pod)
     {
-        if (pod.Status.Conditions.Any(condition => condition is { Type: PodConditionType.Ready, Status: ConditionStatus.True }))
+        if (PodStatuses.IsReady(pod))
         {
             return true;
         }

@@ -20,10 +20,8 @@ internal sealed record ClaimUser(Pod Pod, bool MustRun);
 internal sealed class ClaimUsers(IReadOnlyList<HiveObject> objects)
 {
     private readonly ILookup<string, HiveObject> _workloads = objects
-        .Where(item => item is Deployment or StatefulSet or CronJob or Pod { Status.Phase: not (PodPhase.Succeeded or PodPhase.Failed) })
+        .Where(item => item is Deployment or StatefulSet or CronJob || (item is Pod pod && !PodStatuses.HasEnded(pod)))
         .ToLookup(item => item.Namespace);
-
-    public static OwnerReference? ControllerOf(Pod pod) => pod.Metadata.OwnerReferences.FirstOrDefault(owner => owner.Controller == true);
 
     /// <summary>One pod for each workload.</summary>
     public ClaimUser[] Of(ClaimName claim)
@@ -32,8 +30,8 @@ internal sealed class ClaimUsers(IReadOnlyList<HiveObject> objects)
         IEnumerable<HiveObject> near = _workloads[claim.Namespace];
         ClaimUser[] planned = [.. near.Select(item => FromTemplate(item, claim.Name)).OfType<ClaimUser>().Where(user => Uses(user.Pod))];
         IEnumerable<ClaimUser> others = near.OfType<Pod>().Where(Uses)
-            .Where(pod => planned.Length == 0 || ControllerOf(pod)?.Kind is not ("ReplicaSet" or "StatefulSet"))
-            .DistinctBy(pod => ControllerOf(pod)?.Uid ?? pod.Name)
+            .Where(pod => planned.Length == 0 || OwnerFacts.ControllerOf(pod)?.Kind is not ("ReplicaSet" or "StatefulSet"))
+            .DistinctBy(pod => OwnerFacts.ControllerOf(pod)?.Uid ?? pod.Name)
             .Select(pod => new ClaimUser(pod with { Spec = pod.Spec with { NodeName = "" } }, pod.Spec.RestartPolicy == "Always"));
         return [.. planned, .. others];
     }

@@ -69,7 +69,7 @@ internal sealed class ImageRestore(KubernetesClient client, ChosenBackup backup,
     private bool IsWanted(string image) => Only?.Contains(PushedImages.RecordName(image)) != false;
 
     private async Task<ILookup<string, string>> ReadyNodesAsync() =>
-        (await _objects.ListAsync<Node>()).Where(VolumeObjects.IsReady).ToLookup(ClusterImage.ArchitectureOf, node => node.Name);
+        (await _objects.ListAsync<Node>()).Where(NodeReadiness.IsReady).ToLookup(ClusterImage.ArchitectureOf, node => node.Name);
 
     private async Task<bool> HasReadyNodeAsync()
     {

@@ -17,7 +17,7 @@ internal sealed class LostNode(KubernetesClient client, string name, Cancellatio
     {
         if (await _objects.FindAsync<Node>("", name) is not { } node || VolumeObjects.IsSilent(node)) return false;
         if (await RestoreSite.AskForRoomAsync(client, name, cancellation) is not null) return true;
-        return VolumeObjects.IsReady(node)
+        return NodeReadiness.IsReady(node)
             ? throw new BackupException($"{name} is Ready, but its volumes cannot be read; `hive volume list` says why. "
                 + "If it has just died, try again when it is NotReady")
             : false;

@@ -32,7 +32,7 @@ internal sealed record RestoreSite(IReadOnlyList<HiveObject> Objects, IReadOnlyD
         ];
         var free = new ConcurrentDictionary<string, long>(StringComparer.Ordinal);
         var options = new ParallelOptions { MaxDegreeOfParallelism = NodesAtOnce, CancellationToken = cancellation };
-        await Parallel.ForEachAsync(nodes.Where(VolumeObjects.IsReady), options, async (node, stop) =>
+        await Parallel.ForEachAsync(nodes.Where(NodeReadiness.IsReady), options, async (node, stop) =>
         {
             if (await AskForRoomAsync(client, node.Name, stop) is { } bytes) free[node.Name] = bytes;
         });

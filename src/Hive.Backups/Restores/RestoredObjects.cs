@@ -54,7 +54,7 @@ internal static class RestoredObjects
             changed.Add((claim.Namespace, claim.Name));
             if (claim.Spec.VolumeName.Length == 0) unbound.Add((claim.Namespace, claim.Name));
         }
-        foreach (Pod pod in pods.Where(pod => pod.Status.Phase is not (PodPhase.Succeeded or PodPhase.Failed)))
+        foreach (Pod pod in pods.Where(pod => !PodStatuses.HasEnded(pod)))
         {
             (string, string)[] claims = [.. PodClaims.Of(pod).Select(name => (pod.Namespace, name))];
             if (!changed.Overlaps(claims)) continue;

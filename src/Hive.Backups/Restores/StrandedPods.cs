@@ -16,7 +16,7 @@ internal sealed class StrandedPods(KubernetesClient client, string node, IReport
     private readonly VolumeObjects _objects = new(client, cancellation);
     private readonly StoppedPodList _stopped = new(client, reporter, cancellation);
 
-    public static bool IsBare(Pod pod) => ClaimUsers.ControllerOf(pod) is null && !HasEnded(pod);
+    public static bool IsBare(Pod pod) => OwnerFacts.ControllerOf(pod) is null && !PodStatuses.HasEnded(pod);
 
     /// <summary>Deletes the volumes' pods on the node, and creates those without a controller again.</summary>
     /// <param name="nodeAnswers">False if no drone will report the end of a pod.</param>
@@ -26,7 +26,7 @@ internal sealed class StrandedPods(KubernetesClient client, string node, IReport
         PersistentVolume volume = await _objects.GetAsync<PersistentVolume>("", volumes[0].Volume.Name);
         Pod[] all = await _objects.ListAsync<Pod>(claims[0].Namespace);
         Pod[] stranded = [.. all.Where(pod => pod.Spec.NodeName == node && ClaimName.AllOf(pod).Any(claims.Contains))];
-        Pod[] running = [.. stranded.Where(pod => !HasEnded(pod))];
+        Pod[] running = [.. stranded.Where(pod => !PodStatuses.HasEnded(pod))];
 
         // An interrupted command may have deleted a pod, and not created its successor.
         foreach (JsonObject then in await _stopped.ReadAsync(volume, claims[0].Namespace))
@@ -67,10 +67,6 @@ internal sealed class StrandedPods(KubernetesClient client, string node, IReport
             await Task.Delay(Pause, TimeProvider.System, cancellation);
         }
     }
-
-    private static bool HasEnded(Pod pod) => pod.Status.Phase is PodPhase.Succeeded or PodPhase.Failed;
-
-    private static bool IsReady(Pod pod) => pod.Status.Conditions.Find(PodConditionType.Ready)?.Status == ConditionStatus.True;
 
     private static Pod SuccessorOf(Pod former)
     {
@@ -116,9 +112,9 @@ internal sealed class StrandedPods(KubernetesClient client, string node, IReport
         foreach (IGrouping<string, ClaimName> space in claims.GroupBy(claim => claim.Namespace))
         {
             ILookup<ClaimName, Pod> users = (await _objects.ListAsync<Pod>(space.Key))
-                .Where(pod => !HasEnded(pod) && pod.Metadata.DeletionTimestamp is null)
+                .Where(pod => !PodStatuses.HasEnded(pod) && pod.Metadata.DeletionTimestamp is null)
                 .SelectMany(ClaimName.AllOf, (pod, claim) => (Pod: pod, Claim: claim)).ToLookup(use => use.Claim, use => use.Pod);
-            unready.AddRange(space.Where(claim => !users.Contains(claim) || !users[claim].All(IsReady)));
+            unready.AddRange(space.Where(claim => !users.Contains(claim) || !users[claim].All(PodStatuses.IsReady)));
         }
         return unready;
     }

@@ -103,7 +103,7 @@ internal sealed class VolumeRestore(KubernetesClient client, ChosenBackup backup
         catch (VolumeFailure)
         {
             // A ready node is only slow, or its drone restarts.
-            return !VolumeObjects.IsReady(node);
+            return !NodeReadiness.IsReady(node);
         }
     }
 
@@ -152,7 +152,7 @@ internal sealed class VolumeRestore(KubernetesClient client, ChosenBackup backup
         try
         {
             claims = await _objects.ListAsync<PersistentVolumeClaim>(space);
-            ready = [.. (await _objects.ListAsync<Node>()).Where(VolumeObjects.IsReady).Select(node => node.Name)];
+            ready = [.. (await _objects.ListAsync<Node>()).Where(NodeReadiness.IsReady).Select(node => node.Name)];
         }
         catch (VolumeFailure)
         {

@@ -8,18 +8,8 @@ namespace Hive.Control;
 /// </summary>
 public static class Ownership
 {
-    /// <summary>The reference to the controlling owner. Null if there is none.</summary>
-    public static OwnerReference? ControllerOf(HiveObject value)
-    {
-        foreach (var owner in value.Metadata.OwnerReferences)
-        {
-            if (owner.Controller == true) return owner;
-        }
-        return null;
-    }
-
     public static bool IsControlledBy(HiveObject value, string uid) =>
-        ControllerOf(value) is { } owner && string.Equals(owner.Uid, uid, StringComparison.Ordinal);
+        OwnerFacts.ControllerOf(value) is { } owner && string.Equals(owner.Uid, uid, StringComparison.Ordinal);
 
     /// <summary>
     /// A reference with which an owner controls an object. In a foreground deletion, the owner

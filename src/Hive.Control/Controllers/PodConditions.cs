@@ -15,7 +15,7 @@ public static class PodConditions
     }
 
     /// <summary>The pod without its readiness, because its drone cannot confirm it any more.</summary>
-    public static Pod NotReady(Pod pod, Time now) => !PodRules.IsReady(pod) ? pod : Set(pod, new PodCondition
+    public static Pod NotReady(Pod pod, Time now) => !PodStatuses.IsReady(pod) ? pod : Set(pod, new PodCondition
     {
         Type = PodConditionType.Ready,
         Status = ConditionStatus.False,

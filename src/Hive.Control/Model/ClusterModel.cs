@@ -241,7 +241,7 @@ public sealed class ClusterModel(StorageCodec? storage = null, DecodedObjects? s
             _byLabel.Add(LabelBucket(stored.Key.Resource, stored.Key.Namespace, label, text), stored.Key);
         }
         if (metadata.Uid.Length > 0) _byUid[metadata.Uid] = stored.Key;
-        if (CanBeAdopted(stored) && Ownership.ControllerOf(stored.Object!) is null)
+        if (CanBeAdopted(stored) && OwnerFacts.ControllerOf(stored.Object!) is null)
         {
             _orphans.Add(OrphanBucket(stored.Key), stored.Key);
         }

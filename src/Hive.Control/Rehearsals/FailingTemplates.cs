@@ -18,16 +18,17 @@ internal sealed class FailingTemplates
 
     public FailingTemplates(IEnumerable<Pod> pods, DateTimeOffset now)
     {
-        foreach (IGrouping<string, Pod> alike in pods.Where(PodRules.CountsTowardsReplicas).GroupBy(TemplateOf))
+        foreach (IGrouping<string, Pod> alike in pods.Where(PodStatuses.IsActive).GroupBy(TemplateOf))
         {
-            if (!alike.Any(PodRules.IsReady) && alike.FirstOrDefault(pod => Fails(pod, now)) is { } example) _examples[alike.Key] = example;
+            if (alike.Any(PodStatuses.IsReady)) continue;
+            if (alike.FirstOrDefault(pod => Fails(pod, now)) is { } example) _examples[alike.Key] = example;
         }
     }
 
     /// <summary>A failing pod with the same template. Null if there is none.</summary>
     public Pod? ExampleFor(Pod pod) => _examples.GetValueOrDefault(TemplateOf(pod));
 
-    private static string TemplateOf(Pod pod) => pod.Metadata.OwnerReferences.FirstOrDefault(owner => owner.Controller == true) is { } owner
+    private static string TemplateOf(Pod pod) => OwnerFacts.ControllerOf(pod) is { } owner
         ? $"{owner.Uid}/{pod.Metadata.Labels.GetValueOrDefault("controller-revision-hash")}"
         : $"{pod.Metadata.Uid}/{string.Join(' ', pod.Spec.Containers.Select(container => container.Image))}";
 

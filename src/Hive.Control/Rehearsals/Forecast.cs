@@ -41,9 +41,9 @@ public static class Forecast
         foreach (var pod in after)
         {
             var isNew = !known.TryGetValue(pod.Metadata.Uid, out var was);
-            bool isLost = lostNodes.Contains(pod.Spec.NodeName) && !PodRules.IsFinished(pod);
+            bool isLost = lostNodes.Contains(pod.Spec.NodeName) && !PodStatuses.HasEnded(pod);
             if ((pod.Metadata.DeletionTimestamp is not null || isLost) && !isNew) pods.Add(Of(pod, PodFate.Ends));
-            else if (pod.Spec.NodeName.Length == 0 && !PodRules.IsFinished(pod)) pods.Add(Of(pod, PodFate.Pending));
+            else if (pod.Spec.NodeName.Length == 0 && !PodStatuses.HasEnded(pod)) pods.Add(Of(pod, PodFate.Pending));
             else if (isNew || was!.Spec.NodeName.Length == 0) pods.Add(Of(pod, Failure(pod) is null ? PodFate.Starts : PodFate.Fails));
         }
         foreach (var pod in before)
@@ -81,7 +81,7 @@ public static class Forecast
 
     /// <summary>A CronJob stands for all its future Jobs.</summary>
     private static string WorkloadOf(IView view, ObjectReference refused) =>
-        view.FindUid(refused.Uid)?.Object is Job job && Ownership.ControllerOf(job) is { Kind: "CronJob" } cron
+        view.FindUid(refused.Uid)?.Object is Job job && OwnerFacts.ControllerOf(job) is { Kind: "CronJob" } cron
             ? $"cronjob/{cron.Name}"
             : $"{refused.Kind.ToLowerInvariant()}/{refused.Name}";
 
@@ -89,7 +89,7 @@ public static class Forecast
     {
         if (!told.Message.StartsWith(PodBacklog.NoNode, StringComparison.Ordinal)) return 0;
         string uid = told.InvolvedObject.Uid;
-        int made = view.OwnedBy<Pod>(uid).Count(pod => PodRules.CountsTowardsReplicas(pod.Value));
+        int made = view.OwnedBy<Pod>(uid).Count(pod => PodStatuses.IsActive(pod.Value));
         return Math.Max(0, (PodDemand.Of(view.FindUid(uid)?.Object) ?? 0) - made);
     }
 
@@ -97,7 +97,7 @@ public static class Forecast
     {
         var reason = fate == PodFate.Pending ? PodRules.Condition(pod, PodConditionType.PodScheduled)?.Message ?? ""
             : fate == PodFate.Fails ? Failure(pod)! : "";
-        OwnerReference? owner = pod.Metadata.OwnerReferences.FirstOrDefault(one => one.Controller == true);
+        OwnerReference? owner = OwnerFacts.ControllerOf(pod);
         string workload = owner is null ? $"pod/{pod.Name}" : $"{owner.Kind.ToLowerInvariant()}/{owner.Name}";
         string template = $"{workload}/{pod.Metadata.Labels.GetValueOrDefault("controller-revision-hash")}";
         if (owner is { Kind: "ReplicaSet" } && pod.Metadata.Labels.TryGetValue("pod-template-hash", out string? hash)

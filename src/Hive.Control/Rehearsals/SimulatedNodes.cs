@@ -38,7 +38,7 @@ internal sealed class SimulatedNodes(StoreBranch branch, SortedSet<string> lost)
         if (_failing is null)
         {
             _failing = new FailingTemplates(view.All<Pod>().Select(pod => pod.Value), branch.Now.Wall.ToDateTime());
-            _changed.UnionWith(view.All<Pod>().Where(pod => !PodRules.IsReady(pod.Value)).Select(pod => pod.Key));
+            _changed.UnionWith(view.All<Pod>().Where(pod => !PodStatuses.IsReady(pod.Value)).Select(pod => pod.Key));
         }
         if (_changed.Count == 0) return false;
         ObjectKey[] changed = [.. _changed];
@@ -67,7 +67,7 @@ internal sealed class SimulatedNodes(StoreBranch branch, SortedSet<string> lost)
 
     private bool Start(in ObjectKey key, Pod pod)
     {
-        if (PodRules.IsFinished(pod) || PodRules.IsReady(pod)) return false;
+        if (PodStatuses.HasEnded(pod) || PodStatuses.IsReady(pod)) return false;
         if (PodRules.Condition(pod, PodConditionType.Ready)?.Reason == WouldFail) return false;
         if (FindObstacle(pod) is { } obstacle) return Fail(key, pod, pod.Status, obstacle);
         if (_failing!.ExampleFor(pod) is { } example) return Fail(key, pod, example.Status, $"its template fails now, in {example.Name}");

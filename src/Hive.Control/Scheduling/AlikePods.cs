@@ -41,7 +41,7 @@ internal sealed class AlikePods : IEqualityComparer<Pod>
         return hash;
     }
 
-    private static string OwnerOf(Pod pod) => Ownership.ControllerOf(pod)?.Uid ?? "";
+    private static string OwnerOf(Pod pod) => OwnerFacts.ControllerOf(pod)?.Uid ?? "";
 
     private static bool SameNeeds(Container one, Container other) =>
         one.RestartPolicy == other.RestartPolicy && one.Resources.Requests.Equals(other.Resources.Requests)

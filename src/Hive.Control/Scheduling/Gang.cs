@@ -33,7 +33,7 @@ internal sealed record Gang(string Name, int Least, int Placed, IReadOnlyList<St
         var waiting = new List<Stored<Pod>>();
         foreach (var pod in view.Matching<Pod>(ns, Selector.Of(StringMap.Of((Label, name)))))
         {
-            if (pod.Value.Status.Phase == PodPhase.Succeeded || (isPlaced(pod) && PodRules.CountsTowardsReplicas(pod.Value))) placed++;
+            if (pod.Value.Status.Phase == PodPhase.Succeeded || (isPlaced(pod) && PodStatuses.IsActive(pod.Value))) placed++;
             else if (isWaiting(pod.Value) && pod.Value.Spec.SchedulingGates.Count == 0) waiting.Add(pod);
         }
         waiting.Sort(SchedulerController.Order);

@@ -41,7 +41,7 @@ public sealed class PodShape
         HostPorts = [.. PortsOf(pod.Spec)];
         Namespace = pod.Namespace;
         Labels = pod.Metadata.Labels;
-        Owner = Ownership.ControllerOf(pod)?.Uid ?? "";
+        Owner = OwnerFacts.ControllerOf(pod)?.Uid ?? "";
         Priority = pod.Spec.Priority ?? 0;
         AffinityTerms = PodTerm.Of(Affinity?.PodAffinity?.RequiredDuringSchedulingIgnoredDuringExecution, Namespace);
         AntiAffinityTerms = PodTerm.Of(Affinity?.PodAntiAffinity?.RequiredDuringSchedulingIgnoredDuringExecution, Namespace);

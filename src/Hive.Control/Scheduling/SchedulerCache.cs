@@ -175,7 +175,7 @@ internal sealed class SchedulerCache
         {
             ObservePlaced(change, pod, hidden);
         }
-        else if (pod is null || PodRules.IsFinished(pod))
+        else if (pod is null || PodStatuses.HasEnded(pod))
         {
             Unplace(change.Key);
             Parked.Remove(change.Key);

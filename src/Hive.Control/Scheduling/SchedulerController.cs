@@ -113,7 +113,7 @@ public sealed class SchedulerController(ControlLimits limits) : IBatchController
     }
 
     internal static bool IsWaiting(Pod pod) =>
-        pod.Spec.NodeName.Length == 0 && PodRules.CountsTowardsReplicas(pod) && pod.Spec.SchedulerName is ("" or SchedulerName);
+        pod.Spec.NodeName.Length == 0 && PodStatuses.IsActive(pod) && pod.Spec.SchedulerName is ("" or SchedulerName);
 
     internal static void WakeWaiting(IEnumerable<Stored<Pod>> pods, IWakeList wake)
     {

@@ -66,7 +66,7 @@ internal sealed class VolumePlacement(
     }
 
     private bool HasOtherUser(Pod pod, Stored<PersistentVolumeClaim> claim) => UsedClaims.Users(view, claim.Key)
-        .Any(other => other.Uid != pod.Metadata.Uid && isPlaced(other) && !PodRules.IsFinished(other.Value));
+        .Any(other => other.Uid != pod.Metadata.Uid && isPlaced(other) && !PodStatuses.HasEnded(other.Value));
 
     /// <summary>Null if the claim gets its volume whatever node this pod gets.</summary>
     private OpenClaim? Open(Pod pod, Stored<PersistentVolumeClaim> claim)

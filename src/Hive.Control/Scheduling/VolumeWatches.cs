@@ -35,8 +35,8 @@ internal static class VolumeWatches
     /// <summary>A pod counts towards the limits of its node, and of the one that is reserved for it.</summary>
     private static void WakeIfVolumesLeave(in Change change, IView view, IWakeList wake)
     {
-        if (change.Was<Pod>() is not { } was || PodRules.IsFinished(was) || !PodClaims.Of(was).Any()) return;
-        bool leaves = change.Is<Pod>() is not { } pod || PodRules.IsFinished(pod)
+        if (change.Was<Pod>() is not { } was || PodStatuses.HasEnded(was) || !PodClaims.Of(was).Any()) return;
+        bool leaves = change.Is<Pod>() is not { } pod || PodStatuses.HasEnded(pod)
             || (was.Status.NominatedNodeName is { Length: > 0 } node && node != pod.Status.NominatedNodeName && node != pod.Spec.NodeName);
         if (leaves && VolumeLimits.AreReported(view)) WakeUsers(view, null, wake);
     }

@@ -10,7 +10,7 @@ internal static class BrokenAddresses
     public static string[] Behind(NamespaceView space, string name)
     {
         if (space.Find<Service>(name) is not { } service || !SelectorRule.HasSelector(service)) return [];
-        if (space.PodsOf(service).FirstOrDefault(PodStates.IsReady) is not { } pod) return [];
+        if (space.PodsOf(service).FirstOrDefault(PodStatuses.IsReady) is not { } pod) return [];
         IEnumerable<EnvVar> variables = pod.Spec.Containers.SelectMany(container => VariablesOf(space, container));
         EnvVar[] addresses = [.. space.Budget.Each(variables).Where(IsShortAddress).Take(DiagnosisLimits.Neighbours)];
         IEnumerable<string> lines =

@@ -36,7 +36,7 @@ public sealed record Connection(Pod From, string Namespace, string Service, stri
         }
         if (!there.MayList<Pod>()) return Answer(Health.Unknown, "You may not list the pods behind the Service.");
         if (SelectorRule.Explain(there, service) is { } empty) return Stopped(empty);
-        Pod[] ready = [.. there.PodsOf(service).Where(pod => service.Spec.PublishNotReadyAddresses || PodStates.IsReady(pod))];
+        Pod[] ready = [.. there.PodsOf(service).Where(pod => service.Spec.PublishNotReadyAddresses || PodStatuses.IsReady(pod))];
         if (ready.Length == 0)
         {
             Report causes = Diagnoser.ExamineOne(cluster, timeline, service);

@@ -41,7 +41,7 @@ internal static class NamedCalls
         if (!space.Cluster.IsPlan) yield break;
         foreach (Workload workload in space.EachWorkload())
         {
-            if (space.PodsOf(workload).Where(PodStates.IsReady).MaxBy(pod => pod.Metadata.CreationTimestamp) is not { } pod) continue;
+            if (space.PodsOf(workload).Where(PodStatuses.IsReady).MaxBy(pod => pod.Metadata.CreationTimestamp) is not { } pod) continue;
             if (pod.Spec.Containers.Select(one => Blocked(space, pod, one)).OfType<Finding>().FirstOrDefault() is not { } blocked) continue;
             yield return new Trouble(space.Cluster.NameOf(workload.Object), "is stopped by a policy", blocked with { Root = null });
         }

@@ -32,7 +32,7 @@ internal static class BudgetRule
         }
     }
 
-    private static bool IsKept(Pod pod, PodDisruptionBudget budget) => PodStates.IsReady(pod)
+    private static bool IsKept(Pod pod, PodDisruptionBudget budget) => PodStatuses.IsReady(pod)
         || (pod.Status.Phase == PodPhase.Running && budget.Status.CurrentHealthy < budget.Status.DesiredHealthy
             && budget.Spec.UnhealthyPodEvictionPolicy != UnhealthyPodEvictionPolicyType.AlwaysAllow);
 
@@ -47,8 +47,8 @@ internal static class BudgetRule
     }
 
     private static LabelIndex<Pod> CordonedPods(NamespaceView space) => new(
-        space.All<Pod>().Where(pod => !PodStates.IsFinished(pod))
+        space.All<Pod>().Where(pod => !PodStatuses.HasEnded(pod))
             .Where(pod => space.Cluster.Find<Node>("", pod.Spec.NodeName) is { Spec.Unschedulable: true })
-            .DistinctBy(pod => (pod.Spec.NodeName, pod.Metadata.Labels, pod.Status.Phase, PodStates.IsReady(pod))),
+            .DistinctBy(pod => (pod.Spec.NodeName, pod.Metadata.Labels, pod.Status.Phase, PodStatuses.IsReady(pod))),
         pod => pod.Metadata.Labels, space.Budget);
 }

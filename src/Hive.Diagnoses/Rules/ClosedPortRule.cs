@@ -73,7 +73,7 @@ internal static class ClosedPortRule
         return new(closed.Where(pod => space.Cluster.Age(PodStates.DownSince(pod)) >= GraceOf(pod)), space.Budget);
     }
 
-    private static bool IsServing(Pod pod) => PodStates.IsReady(pod) && pod.Metadata.DeletionTimestamp is null;
+    private static bool IsServing(Pod pod) => PodStatuses.IsReady(pod) && pod.Metadata.DeletionTimestamp is null;
 
     private static bool Refuses(NamespaceView space, Pod pod, ServicePort port) =>
         TargetPortRule.NumberIn(pod, port) is { } number && space.Cluster.Sights.Of(pod)!.Closed.Contains(number);

@@ -11,7 +11,7 @@ internal static class CutOffRule
         foreach (Service service in space.Each<Service>().Where(one => SelectorRule.HasSelector(one) && one.Spec.Ports.Count > 0))
         {
             Pod[] pods = space.Once("ready versions", service.Spec.Selector,
-                () => space.PodsOf(service).Where(PodStates.IsReady).DistinctBy(Workload.VersionOf).ToArray());
+                () => space.PodsOf(service).Where(PodStatuses.IsReady).DistinctBy(Workload.VersionOf).ToArray());
             if (pods.Length == 0 || pods.Any(pod => IsOpen(space, service, pod))) continue;
             NetworkPolicy[] policies = PolicyText.Selecting(space, pods[0], isIngress: true);
             if (!policies.All(one => space.Cluster.HasLasted(one.Metadata.CreationTimestamp, DiagnosisLimits.ShortGrace))) continue;

@@ -8,7 +8,7 @@ internal static class DownWorkloadRule
         if (space.Cluster.IsPlan || !space.MayList<Pod>()) yield break;
         foreach (Workload workload in space.EachWorkload().Where(one => IsDown(space, one) && !space.Found.HasFailure(one.Uid)))
         {
-            Pod[] pods = [.. space.PodsOf(workload).Where(pod => !PodStates.IsFinished(pod))];
+            Pod[] pods = [.. space.PodsOf(workload).Where(pod => !PodStatuses.HasEnded(pod))];
             Time? made = workload.Object.Metadata.CreationTimestamp, since = DownSince(space, workload, pods) ?? made;
             // A first start may pull a large image, and a Job pauses between its tries.
             bool isNew = workload.Object is Job || (since - made < DiagnosisLimits.Grace && workload.Object.Metadata.Generation <= 1);

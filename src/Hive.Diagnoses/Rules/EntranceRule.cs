@@ -50,7 +50,7 @@ internal static class EntranceRule
     private static Pod[][] Restricted(NamespaceView space, Service service) =>
     [
         .. from pod in space.PodsOf(service)
-           where PodStates.IsReady(pod) && !pod.Spec.HostNetwork && pod.Metadata.DeletionTimestamp is null
+           where PodStatuses.IsReady(pod) && !pod.Spec.HostNetwork && pod.Metadata.DeletionTimestamp is null
            group pod by pod.Metadata.Labels into same
            let policies = string.Join(' ', PolicyText.Selecting(space, same.First(), isIngress: true).Select(one => one.Name))
            where policies.Length > 0

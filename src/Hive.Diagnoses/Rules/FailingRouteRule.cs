@@ -63,7 +63,7 @@ internal static class FailingRouteRule
     /// <summary>When the first of the Service's ready pods became ready. Null if it has none.</summary>
     private static Time? ReadySince(NamespaceView space, string name) => space.Once("ready since", name, () =>
         space.Find<Service>(name) is { } service && SelectorRule.HasSelector(service)
-            ? space.PodsOf(service).Where(PodStates.IsReady).Min(PodStates.DownSince)
+            ? space.PodsOf(service).Where(PodStatuses.IsReady).Min(PodStates.DownSince)
             : null);
 
     private static string Describe(NamespaceView space, (ReceivedSight From, FailingRoute Route)[] same)

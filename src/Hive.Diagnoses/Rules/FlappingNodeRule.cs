@@ -10,7 +10,7 @@ internal static class FlappingNodeRule
     {
         if (cluster.Past is not { } past) yield break;
         ILookup<string, TimelineEntry>? losses = null;
-        foreach (Node node in cluster.Each(cluster.All<Node>()).Where(NodeRule.IsReady))
+        foreach (Node node in cluster.Each(cluster.All<Node>()).Where(NodeReadiness.IsReady))
         {
             TimeSpan back = cluster.Age(node.Status.Conditions.Find("Ready")!.LastTransitionTime);
             if (back > Recently) continue;

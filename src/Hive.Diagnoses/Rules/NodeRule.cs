@@ -13,12 +13,10 @@ internal static class NodeRule
     public static IEnumerable<Trouble> Examine(ClusterView cluster) =>
         cluster.Each(cluster.All<Node>()).SelectMany(node => Lost(cluster, node) is { } lost ? [lost] : Pressures(cluster, node));
 
-    public static bool IsReady(Node node) => node.Status.Conditions.Find("Ready")?.Status == ConditionStatus.True;
-
     /// <summary>Null for a node that is ready, or that has just joined.</summary>
     public static Trouble? Lost(ClusterView cluster, Node node)
     {
-        if (IsReady(node)) return null;
+        if (NodeReadiness.IsReady(node)) return null;
         NodeCondition? ready = node.Status.Conditions.Find("Ready");
         bool isSilent = ready?.Status == ConditionStatus.Unknown;
         if (!isSilent && !cluster.HasLasted(node.Metadata.CreationTimestamp, DiagnosisLimits.Grace)) return null;

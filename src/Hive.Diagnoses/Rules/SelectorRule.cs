@@ -14,7 +14,7 @@ internal static class SelectorRule
 
     /// <summary>True if the Service sends only to ready pods, and has none.</summary>
     public static bool IsUnserved(NamespaceView space, Service service) => !service.Spec.PublishNotReadyAddresses
-        && space.Once("is unserved", service.Spec.Selector, () => !space.PodsOf(service).Any(PodStates.IsReady));
+        && space.Once("is unserved", service.Spec.Selector, () => !space.PodsOf(service).Any(PodStatuses.IsReady));
 
     public static IEnumerable<Trouble> Examine(NamespaceView space) => space.Each<Service>()
         .Where(service => space.Cluster.HasLasted(service.Metadata.CreationTimestamp, DiagnosisLimits.ShortGrace))
@@ -93,7 +93,7 @@ internal static class SelectorRule
             IEnumerable<string> values = pods.Select(pod => pod.Metadata.Labels.Get(key)).OfType<string>().Distinct()
                 .Where(one => one != value);
             if (Spelling.Nearest(value, space.Budget.Each(values, Cost.OfSpelling(value))) is { } near) return selector.With(key, near);
-            if (!rest.IsEmpty && pods.Length > 0 && pods.DistinctBy(pod => Workload.ControllerOf(pod)?.Uid).Count() == 1) return rest;
+            if (!rest.IsEmpty && pods.Length > 0 && pods.DistinctBy(pod => OwnerFacts.ControllerOf(pod)?.Uid).Count() == 1) return rest;
         }
         return null;
     }

@@ -11,7 +11,7 @@ internal static class StandbyVolumeRule
     /// <summary>Explains a pod that waits for such a volume.</summary>
     public static Finding? Examine(PodCase pod)
     {
-        if (PodStates.IsFinished(pod.Pod)) return null;
+        if (PodStatuses.HasEnded(pod.Pod)) return null;
         foreach (string name in PodClaims.Of(pod.Pod))
         {
             if (pod.Space.Find<PersistentVolumeClaim>(name) is not { } claim) continue;

@@ -13,7 +13,7 @@ internal static class UnencryptedNodeRule
             .ToLookup(one => one.held, one => one.node);
         foreach (Node node in cluster.Each(cluster.All<Node>()))
         {
-            bool isRunning = NodeRule.IsReady(node) || NodeIsolation.IsIsolated(node);
+            bool isRunning = NodeReadiness.IsReady(node) || NodeIsolation.IsIsolated(node);
             if (!isRunning || (Explain(node) ?? ExplainAddress(node, holders)) is not var (cause, remedy)) continue;
             yield return new Trouble(cluster.NameOf(node), "not in the encrypted network", new Finding("node-unencrypted", cause, remedy));
         }

@@ -47,7 +47,7 @@ internal static class WebhookRule
         if (cluster.Find<Service>(space, name) is not { Spec.Selector.IsEmpty: false } service) return null;
         if (!cluster.In(space).MayList<Pod>() || !cluster.HasLasted(service.Metadata.CreationTimestamp, DiagnosisLimits.Grace)) return null;
         Pod[] pods = [.. cluster.In(space).PodsOf(service)];
-        if (pods.Any(PodStates.IsReady)) return null;
+        if (pods.Any(PodStatuses.IsReady)) return null;
         bool isStarting = pods.Length > 0 && !cluster.HasLasted(pods.Min(PodStates.DownSince), DiagnosisLimits.Grace);
         if (isStarting) cluster.Unexamined.Add("");
         return isStarting ? null : "has no ready pod";

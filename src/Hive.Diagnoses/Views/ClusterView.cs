@@ -71,7 +71,7 @@ public sealed class ClusterView(IObjectSource source, DateTimeOffset now)
     public Sights Paths { get => field ?? Sights; init; }
 
     internal IEnumerable<Node> IngressNodes =>
-        MayList(KindOf<Node>.Definition, "") ? All<Node>().Where(IsReady).Where(HiveIngress.HasOpenPort) : [];
+        MayList(KindOf<Node>.Definition, "") ? All<Node>().Where(NodeReadiness.IsReady).Where(HiveIngress.HasOpenPort) : [];
 
     /// <summary>Needs no right, so a rule must not name them.</summary>
     internal Machine[] Machines => field ??= Present?.View.Machines ?? Machine.Of(ReadyNodes, Paths);
@@ -92,15 +92,13 @@ public sealed class ClusterView(IObjectSource source, DateTimeOffset now)
     private static (string Kind, string Plural, string Name)? SourceOf(KindDefinition kind, string name) =>
         kind == KindOf<Ingress>.Definition ? DerivedIngress.SourceOf(name) : null;
 
-    private Node[] ReadyNodes => field ??= [.. source.Scan(KindOf<Node>.Definition, "", "").OfType<Node>().Where(IsReady)];
+    private Node[] ReadyNodes => field ??= [.. source.Scan(KindOf<Node>.Definition, "", "").OfType<Node>().Where(NodeReadiness.IsReady)];
 
     /// <summary>Needs no right, because it names no node.</summary>
     internal bool HasSilentIngress => ReadyNodes.Any(node => HiveIngress.HasOpenPort(node) && Sights.Of(node) is null);
 
     /// <summary>Needs no right, so a rule must check that before it names them. A plan causes no such fault.</summary>
     internal Node[] NodesWithIngressFault => field ??= IsPlan ? [] : [.. ReadyNodes.Where(node => HiveIngress.FaultOf(node).Length > 0)];
-
-    private static bool IsReady(Node node) => node.Status.Conditions.Any(one => one is { Type: "Ready", Status: "True" });
 
     /// <summary>Needs no right, because it tells only whether ACME is on.</summary>
     internal bool OrdersCertificates => source.Find(KindOf<Secret>.Definition, AcmeSecrets.Namespace, AcmeSecrets.Challenges) is not null;

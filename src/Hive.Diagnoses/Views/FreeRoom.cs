@@ -16,11 +16,11 @@ internal sealed class FreeRoom(ClusterView cluster)
 
     private Dictionary<string, (string Node, Quantity Free)> Measure()
     {
-        Node[] nodes = [.. cluster.All<Node>().Where(node => !node.Spec.Unschedulable && NodeRule.IsReady(node))];
+        Node[] nodes = [.. cluster.All<Node>().Where(node => !node.Spec.Unschedulable && NodeReadiness.IsReady(node))];
         if (nodes.Length == 0 || !cluster.MayList(KindOf<Pod>.Definition, "")) return [];
         Dictionary<(string Node, string Resource), Quantity> free = nodes
             .SelectMany(node => node.Status.Allocatable.Select(one => ((node.Name, one.Key), one.Value))).ToDictionary();
-        foreach (Pod pod in cluster.Namespaces().SelectMany(space => space.All<Pod>()).Where(pod => !PodStates.IsFinished(pod)))
+        foreach (Pod pod in cluster.Namespaces().SelectMany(space => space.All<Pod>()).Where(pod => !PodStatuses.HasEnded(pod)))
         {
             foreach ((string resource, Quantity asked) in PodResources.Requests(pod.Spec))
             {

@@ -47,7 +47,7 @@ internal sealed class NamespaceView(ClusterView cluster, string name)
 
     /// <summary>The pods that have not finished.</summary>
     public LabelIndex<Pod> LivePods => field ??= _present?.LivePods
-        ?? new(All<Pod>().Where(pod => !PodStates.IsFinished(pod)), pod => pod.Metadata.Labels, Budget);
+        ?? new(All<Pod>().Where(pod => !PodStatuses.HasEnded(pod)), pod => pod.Metadata.Labels, Budget);
 
     /// <summary>The main loop of a rule: a failure on one of these objects spoils only that one.</summary>
     public IEnumerable<T> Each<T>() where T : HiveObject => cluster.Each(All<T>());
@@ -89,7 +89,7 @@ internal sealed class NamespaceView(ClusterView cluster, string name)
     /// <summary>Null for a pod without a built-in controller that the caller may read.</summary>
     public Workload? WorkloadOf(Pod pod)
     {
-        if (Workload.ControllerOf(pod) is not { } owner) return null;
+        if (OwnerFacts.ControllerOf(pod) is not { } owner) return null;
         if (_byOwner.TryGetValue(owner.Uid, out Workload? known)) return known;
         HiveObject? parent = ParentOf(pod);
         return _byOwner[owner.Uid] = parent is null ? null : Workload.Of(parent is ReplicaSet ? ParentOf(parent) ?? parent : parent);
@@ -97,7 +97,7 @@ internal sealed class NamespaceView(ClusterView cluster, string name)
 
     /// <summary>The controller of an object, if it is a built-in workload.</summary>
     public HiveObject? ParentOf(HiveObject value) =>
-        Workload.ControllerOf(value) is { } owner && KindCatalog.BuiltIn.TryFindStored(owner.ApiVersion, owner.Kind, out var kind)
+        OwnerFacts.ControllerOf(value) is { } owner && KindCatalog.BuiltIn.TryFindStored(owner.ApiVersion, owner.Kind, out var kind)
         && kind.Namespaced && cluster.Find(kind, name, owner.Name) is { } parent && parent.Metadata.Uid == owner.Uid
         && Workload.Of(parent) is not null
             ? parent
@@ -110,13 +110,13 @@ internal sealed class NamespaceView(ClusterView cluster, string name)
         () => new MeteredList<Pod>(PodsOf(workload).Where(pod => pod.Metadata.DeletionTimestamp is not null), Budget));
 
     public IEnumerable<Pod> ReadyPodsOf(Workload workload) =>
-        Once("ready pods", workload.Uid, () => new MeteredList<Pod>(PodsOf(workload).Where(PodStates.IsReady), Budget));
+        Once("ready pods", workload.Uid, () => new MeteredList<Pod>(PodsOf(workload).Where(PodStatuses.IsReady), Budget));
 
     public IEnumerable<Pod> PodsUsing(string claim) => (_podsByClaim ??= new(
         All<Pod>(), pod => pod.Spec.Volumes.Select(volume => volume.PersistentVolumeClaim?.ClaimName).OfType<string>(), Budget))[claim];
 
     public IEnumerable<ReplicaSet> SetsOf(Workload workload) =>
-        (_setsByOwner ??= new(All<ReplicaSet>(), set => [Workload.ControllerOf(set)?.Uid ?? ""], Budget))[workload.Uid];
+        (_setsByOwner ??= new(All<ReplicaSet>(), set => [OwnerFacts.ControllerOf(set)?.Uid ?? ""], Budget))[workload.Uid];
 
     /// <summary>The pods that have all these labels and have not finished. None for an empty selector.</summary>
     public IEnumerable<Pod> PodsWith(StringMap selector) => selector.IsEmpty ? [] : LivePods.With(selector);

@@ -27,7 +27,7 @@ internal static class PodAdmission
 
     private static IEnumerable<Pod> Others(NamespaceView space, Workload workload) => space.Budget.Each(
         space.All<Pod>().Where(pod => space.WorkloadOf(pod)?.Uid != workload.Uid)
-            .Concat(space.PodsOf(workload).Where(pod => !PodStates.IsFinished(pod)).Take(workload.Wanted - 1))
+            .Concat(space.PodsOf(workload).Where(pod => !PodStatuses.HasEnded(pod)).Take(workload.Wanted - 1))
             .Where(pod => pod.Metadata.DeletionTimestamp is null), Cost.Examination);
 
     private sealed class Reader(ClusterView cluster, IEnumerable<Pod> pods) : IClusterReader

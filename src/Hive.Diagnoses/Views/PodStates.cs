@@ -3,12 +3,8 @@ namespace Hive.Diagnoses;
 /// <summary>Reads the status of a pod.</summary>
 internal static class PodStates
 {
-    public static bool IsReady(Pod pod) => pod.Status.Conditions.Find(PodConditionType.Ready)?.Status == ConditionStatus.True;
-
-    public static bool IsFinished(Pod pod) => pod.Status.Phase is PodPhase.Succeeded or PodPhase.Failed;
-
     /// <summary>True if the pod should become ready, and is not.</summary>
-    public static bool IsAwaited(Pod pod) => !IsReady(pod) && !IsFinished(pod) && pod.Metadata.DeletionTimestamp is null;
+    public static bool IsAwaited(Pod pod) => !PodStatuses.IsReady(pod) && PodStatuses.IsActive(pod);
 
     /// <summary>When a pod that is not ready was last ready, or was created.</summary>
     public static Time? DownSince(Pod pod) =>
@@ -18,7 +14,7 @@ internal static class PodStates
     /// True if a pod that is not ready has been ready with the containers that still run. A pod's first
     /// status may come a little after their start.
     /// </summary>
-    public static bool WasReady(Pod pod) => !IsReady(pod) && pod.Status.ContainerStatuses.Count > 0
+    public static bool WasReady(Pod pod) => !PodStatuses.IsReady(pod) && pod.Status.ContainerStatuses.Count > 0
         && pod.Status.ContainerStatuses.All(
             status => status.RestartCount == 0 && DownSince(pod) - status.State.Running?.StartedAt > DiagnosisLimits.ShortGrace);
 

@@ -24,7 +24,7 @@ internal sealed class SchedulerVerdicts(ClusterView cluster)
     /// <param name="recorded">The message of the pod's condition. Replicas with the same one share an answer.</param>
     public PlacementObstacles Of(PodCase pod, string recorded)
     {
-        string owner = Workload.ControllerOf(pod.Pod)?.Uid ?? pod.Pod.Metadata.Uid;
+        string owner = OwnerFacts.ControllerOf(pod.Pod)?.Uid ?? pod.Pod.Metadata.Uid;
         var alike = (owner, Workload.VersionOf(pod.Pod), recorded);
         return pod.Space.Once("obstacles", alike, () => Ask(pod.Pod) ?? FilterSummary.Read(recorded, pod.Pod.Spec));
     }

@@ -31,9 +31,6 @@ internal sealed record Workload(HiveObject Object, PodTemplateSpec Template, int
         _ => null,
     };
 
-    public static OwnerReference? ControllerOf(HiveObject value) =>
-        value.Metadata.OwnerReferences.FirstOrDefault(owner => owner.Controller == true);
-
     /// <summary>Equal for the pods of one workload that were made from the same template.</summary>
     public static string VersionOf(Pod pod) =>
         pod.Metadata.Labels.Get("pod-template-hash") ?? pod.Metadata.Labels.Get("controller-revision-hash") ?? "";

@@ -15,7 +15,7 @@ internal static class ContainerStatuses
         ObservedContainer? previous = context.Observed.Find(container.Name, record.Attempt - 1);
         // After a restore on a new machine, only the API knows how the containers of a finished pod have ended.
         bool hasEndedElsewhere = current is null && record.LastExit is null
-            && context.Desired!.Pod.Status.Phase is PodPhase.Succeeded or PodPhase.Failed;
+            && PodStatuses.HasEnded(context.Desired!.Pod);
         if (hasEndedElsewhere && Shown(context, container.Name) is { State.Terminated: not null } known) return known;
         if (FindFinal(context, current) is { } final) return final;
         // A container that has just ended is shown as running until its end is processed, with exit code and termination

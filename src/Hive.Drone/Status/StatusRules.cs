@@ -113,7 +113,7 @@ internal static class StatusRules
     {
         Pod pod = context.Desired!.Pod;
         var conditions = new List<PodCondition>();
-        bool ended = phase is PodPhase.Succeeded or PodPhase.Failed;
+        bool ended = PodStatuses.IsFinal(phase);
         string unready = string.Join(" ", serving.Where(c => !c.Ready).Select(c => c.Name));
         string incomplete = string.Join(" ", pod.Spec.InitContainers.Where(c => !InitDone(context, c)).Select(c => c.Name));
         bool containersReady = !ended && unready.Length == 0;
@@ -185,7 +185,7 @@ public static class PhaseRules
     /// <summary>Pending, Running, then Succeeded or Failed, which are final.</summary>
     public static string Next(string before, string now)
     {
-        if (before is PodPhase.Succeeded or PodPhase.Failed) return before;
+        if (PodStatuses.IsFinal(before)) return before;
         return before == PodPhase.Running && now == PodPhase.Pending ? PodPhase.Running : now;
     }
 }

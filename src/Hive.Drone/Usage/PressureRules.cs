@@ -84,7 +84,7 @@ public static class PressureRules
 
     public static bool MayEvict(DesiredPod pod) => !pod.IsStatic && !pod.Deleting
         && (pod.Pod.Spec.Priority ?? 0) < UnfitNodeRules.SystemPriority
-        && pod.Pod.Status.Phase is not (PodPhase.Succeeded or PodPhase.Failed);
+        && !PodStatuses.HasEnded(pod.Pod);
 
     /// <summary>The kubelet's name for a shortage.</summary>
     public static string SignalOf(Pressure shortage) => Describe(default, shortage).Signal;

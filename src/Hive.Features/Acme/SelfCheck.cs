@@ -90,6 +90,6 @@ internal sealed class SelfCheck(ObjectStorage storage, int port)
         .Select(node => AddressText.Address(node.Status.Addresses.FirstOrDefault(one => one.Type == "InternalIP")?.Address ?? ""))
         .OfType<IPAddress>().Select(address => new IPEndPoint(address, port).ToString())];
 
-    private bool IsServing(Node node) => node.Status.Conditions.Any(condition => condition is { Type: "Ready", Status: "True" })
+    private bool IsServing(Node node) => NodeReadiness.IsReady(node)
         && HiveIngress.HasOpen(node, port);
 }

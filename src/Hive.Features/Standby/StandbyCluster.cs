@@ -83,7 +83,7 @@ internal sealed class StandbyCluster(ObjectStorage storage, StoreSnapshot at)
     private Pod[] UnfinishedPodsIn(string space)
     {
         if (_pods.TryGetValue(space, out Pod[]? known)) return known;
-        Pod[] pods = [.. storage.Scan<Pod>(at, space).Where(pod => pod.Status.Phase is not (PodPhase.Succeeded or PodPhase.Failed))];
+        Pod[] pods = [.. storage.Scan<Pod>(at, space).Where(pod => !PodStatuses.HasEnded(pod))];
         _pods[space] = pods;
         return pods;
     }

@@ -60,7 +60,7 @@ internal sealed class UsageRecorder(ObjectStorage storage, ResourceMetrics metri
     private UsageSubject? ControllerOf<T>(string space, string name) where T : HiveObject
     {
         T? owned = storage.Find<T>(storage.Local, space, name)?.Value;
-        OwnerReference? owner = owned?.Metadata.OwnerReferences.FirstOrDefault(one => one.Controller == true);
+        OwnerReference? owner = owned is null ? null : OwnerFacts.ControllerOf(owned);
         // Users write these references, and nothing else bounds their length.
         return owner is { Kind: not "Pod", Kind.Length: < 64, Name.Length: < 254 } ? new(space, owner.Kind, owner.Name) : null;
     }

@@ -36,7 +36,7 @@ internal sealed record TunnelNode(string Name, IPAddress[] Addresses, IPNetwork[
         node.Name, [.. NodeRange.AddressesOf(node).Where(IsUnicast).DistinctBy(address => address.AddressFamily)],
         [.. node.Spec.PodCIDRs.Select(AddressText.Range).OfType<IPNetwork>()], TunnelIdentity.Of(node))
     {
-        IsReady = node.Status.Conditions.Any(one => one is { Type: "Ready", Status: "True" }),
+        IsReady = NodeReadiness.IsReady(node),
         Created = TunnelIdentity.Of(node)?.Created ?? long.MaxValue,
         ChosenEndpoint = TunnelIdentity.ChosenEndpoint(node),
     };

@@ -81,6 +81,6 @@ internal sealed class DoorWatch
     /// <summary>Several drones with one address share its ports, and one of them serves for all.</summary>
     private bool IsNeighbourWith(int port, Node node) => node.Name != _options.Node
         && HiveIngress.HasOpen(node, port)
-        && node.Status.Conditions.Any(one => one is { Type: NodeConditionType.Ready, Status: ConditionStatus.True })
+        && NodeReadiness.IsReady(node)
         && NodeRange.AddressesOf(node).Contains(_options.Address);
 }

@@ -82,7 +82,7 @@ public static class AnnouncementRule
         service.Status.LoadBalancer.Ingress.Where(entry => entry.IpMode != LoadBalancerIPMode.Proxy);
 
     private static bool IsCandidate(Node node) =>
-        node.Status.Conditions.Any(c => c is { Type: "Ready", Status: "True" }) && !node.Metadata.Labels.ContainsKey(Excluded);
+        NodeReadiness.IsReady(node) && !node.Metadata.Labels.ContainsKey(Excluded);
 
     private static ulong Rank(string address, string node) =>
         BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes($"{address}/{node}")));

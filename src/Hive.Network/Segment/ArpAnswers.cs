@@ -29,7 +29,7 @@ internal sealed record ArpAnswers(IReadOnlyList<string> Members, IReadOnlyList<s
 
     /// <summary>The outline of a node has no version, but each later drone writes the annotation.</summary>
     private static bool IsEarlierHolder(Node node) => !NodeHardware.IsToldBy(node)
-        && node.Status.Conditions.Any(condition => condition is { Type: NodeConditionType.Ready, Status: ConditionStatus.True });
+        && NodeReadiness.IsReady(node);
 }
 
 /// <param name="Repeats">How often the question is sent, because a packet may be lost.</param>

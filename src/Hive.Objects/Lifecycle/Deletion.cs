@@ -113,7 +113,7 @@ public static class Deletion
     /// </summary>
     private static long GraceOf(HiveObject value, long? asked)
     {
-        if (value is not Pod pod || pod.Spec.NodeName.Length == 0 || pod.Status.Phase is PodPhase.Succeeded or PodPhase.Failed) return 0;
+        if (value is not Pod pod || pod.Spec.NodeName.Length == 0 || PodStatuses.HasEnded(pod)) return 0;
         var seconds = asked ?? pod.Spec.TerminationGracePeriodSeconds ?? DefaultGraceSeconds;
         return seconds < 0 ? 1 : seconds;
     }

@@ -227,7 +227,7 @@ public sealed class PolicyPlanner
     private static string KeyOf(Pod pod) => $"{pod.Metadata.Namespace}/{pod.Metadata.Name}";
 
     private static bool IsConcerned(Pod pod) =>
-        !pod.Spec.HostNetwork && pod.Spec.NodeName.Length > 0 && pod.Status.Phase is not (PodPhase.Succeeded or PodPhase.Failed);
+        !pod.Spec.HostNetwork && pod.Spec.NodeName.Length > 0 && !PodStatuses.HasEnded(pod);
 
     /// <summary>Whether all that policies look at is the same. The ports of a pod never change.</summary>
     private static bool IsSame(Pod one, Pod other) =>

@@ -22,7 +22,7 @@ public static class VolumeUsers
     /// <summary>Says why Hive cannot replace a pod by one on another node. Returns null if it can.</summary>
     public static string? FindObstacle(Pod pod)
     {
-        if (!pod.Metadata.OwnerReferences.Any(owner => owner.Controller == true)) return $"the pod {pod.Name} has no controller";
+        if (OwnerFacts.ControllerOf(pod) is null) return $"the pod {pod.Name} has no controller";
         return Fencing.IsFenced(pod) ? null : $"the pod {pod.Name} is not fenced";
     }
 
@@ -74,7 +74,7 @@ public static class VolumeUsers
         return ArePartners(one, other) && !areUsedApart;
     }
 
-    private static bool IsLasting(Pod pod) => pod.Metadata.OwnerReferences.Any(owner => owner is { Controller: true, Kind: not "Job" });
+    private static bool IsLasting(Pod pod) => OwnerFacts.ControllerOf(pod) is { Kind: not "Job" };
 
     private static bool ArePartners(UsedVolume one, UsedVolume other) =>
         one.Record.Partners.Contains(other.Folder) || other.Record.Partners.Contains(one.Folder);

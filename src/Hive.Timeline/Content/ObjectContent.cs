@@ -93,7 +93,7 @@ public static class ObjectContent
     public static bool IsDone(JsonObject value) =>
         (IsKind(value, "Job") && (value["status"]?["conditions"] as JsonArray ?? []).Any(
             condition => (string?)condition?["type"] is "Complete" or "Failed" && (string?)condition["status"] == "True"))
-        || (IsKind(value, "Pod") && (string?)value["status"]?["phase"] is "Succeeded" or "Failed");
+        || (IsKind(value, "Pod") && PodStatuses.IsFinal((string?)value["status"]?["phase"]));
 
     /// <summary>Both contents for display. For a Secret, shows only which values differ.</summary>
     public static (JsonObject Before, JsonObject After) Shown(JsonObject before, JsonObject after)

@@ -47,7 +47,7 @@ internal sealed class MovingPods(KubernetesClient client, IReporter reporter, Ca
             reporter.Say($"stopping the pod {pod.Name}");
             await _objects.DeleteAsync(pod);
         }
-        foreach (Pod pod in pods) await UntilAsync(pod, now => now?.Metadata.Uid != pod.Metadata.Uid || HasEnded(now));
+        foreach (Pod pod in pods) await UntilAsync(pod, now => now?.Metadata.Uid != pod.Metadata.Uid || PodStatuses.HasEnded(now));
     }
 
     /// <summary>Creates the pods that the volume lists as stopped. Returns the volume as it is afterwards.</summary>
@@ -69,8 +69,6 @@ internal sealed class MovingPods(KubernetesClient client, IReporter reporter, Ca
             Spec = next.Spec with { EphemeralContainers = [] },
         });
     }
-
-    private static bool HasEnded(Pod pod) => pod.Status.Phase is PodPhase.Succeeded or PodPhase.Failed;
 
     private Task UntilAsync(Pod pod, Func<Pod?, bool> condition) => _objects.UntilAsync(
         async () => condition(await _objects.FindAsync<Pod>(pod.Namespace, pod.Name)),

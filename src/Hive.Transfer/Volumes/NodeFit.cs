@@ -8,7 +8,7 @@ internal static class NodeFit
     /// <summary>Why the volume's pods could not run there. Null if they can.</summary>
     public static string? Obstacle(Node node, IEnumerable<Pod> pods)
     {
-        if (!VolumeObjects.IsReady(node)) return $"{node.Name} is not Ready";
+        if (!NodeReadiness.IsReady(node)) return $"{node.Name} is not Ready";
         if (node.Spec.Unschedulable) return $"{node.Name} is cordoned";
         foreach (Pod pod in pods)
         {

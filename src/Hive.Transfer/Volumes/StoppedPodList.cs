@@ -46,7 +46,7 @@ internal sealed class StoppedPodList(KubernetesClient client, IReporter reporter
         return await _objects.AnnotateAsync(volume, (VolumeMove.StoppedPods, null));
     }
 
-    private static bool IsBare(Pod pod) => !pod.Metadata.OwnerReferences.Any(owner => owner.Controller == true);
+    private static bool IsBare(Pod pod) => OwnerFacts.ControllerOf(pod) is null;
 
     private static long RevisionOf(HiveObject item) => long.Parse(item.Metadata.ResourceVersion, CultureInfo.InvariantCulture);
 }

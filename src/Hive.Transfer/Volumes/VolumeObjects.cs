@@ -23,8 +23,6 @@ internal sealed class VolumeObjects(KubernetesClient client, CancellationToken c
             + (name.Length > 0 ? "/" + Uri.EscapeDataString(name) : "");
     }
 
-    public static bool IsReady(Node node) => node.Status.Conditions.Find(NodeConditionType.Ready)?.Status == ConditionStatus.True;
-
     public static bool IsSilent(Node node) =>
         node.Status.Conditions.Find(NodeConditionType.Ready)?.Status is null or ConditionStatus.Unknown;
 
@@ -69,7 +67,7 @@ internal sealed class VolumeObjects(KubernetesClient client, CancellationToken c
 
     /// <summary>The pods that have the claim among their volumes, and have not ended.</summary>
     public async Task<Pod[]> UsersAsync(PersistentVolumeClaim claim) => [.. (await ListAsync<Pod>(claim.Namespace))
-        .Where(pod => pod.Status.Phase is not (PodPhase.Succeeded or PodPhase.Failed) && PodClaims.Of(pod).Contains(claim.Name))];
+        .Where(pod => !PodStatuses.HasEnded(pod) && PodClaims.Of(pod).Contains(claim.Name))];
 
     /// <summary>The claim's volume, which must be of the class <c>local</c>. Null if it has none yet.</summary>
     public async Task<PersistentVolume?> VolumeOfAsync(PersistentVolumeClaim claim)

@@ -240,5 +240,5 @@ internal sealed class Cluster
 
     public List<T> All<T>(string? ns = null) where T : class => View.All<T>(ns).Select(stored => stored.Value).ToList();
 
-    public List<Pod> LivingPods => All<Pod>().Where(PodRules.CountsTowardsReplicas).ToList();
+    public List<Pod> LivingPods => All<Pod>().Where(PodStatuses.IsActive).ToList();
 }

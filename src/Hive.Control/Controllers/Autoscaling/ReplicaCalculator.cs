@@ -74,7 +74,7 @@ public sealed class ReplicaCalculator(IReadOnlyList<Pod> pods, int current, Scal
     public ReplicaProposal ByValue(long milli, long targetMilli)
     {
         double ratio = (double)milli / targetMilli;
-        int ready = pods.Count(pod => pod.Status.Phase == PodPhase.Running && PodRules.IsReady(pod));
+        int ready = pods.Count(pod => pod.Status.Phase == PodPhase.Running && PodStatuses.IsReady(pod));
         int wanted = current == 0 ? Ceiling(ratio) : tolerance.Covers(ratio) ? current : Ceiling(ratio * ready);
         return new ReplicaProposal(wanted, new MetricValueStatus { Value = Quantity.FromMilli(milli) });
     }

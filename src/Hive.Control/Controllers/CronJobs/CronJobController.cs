@@ -52,7 +52,7 @@ public sealed class CronJobController : IController
     {
         foreach (var job in new[] { change.Was<Job>(), change.Is<Job>() })
         {
-            if (job is not null && Ownership.ControllerOf(job) is { Kind: "CronJob" } owner)
+            if (job is not null && OwnerFacts.ControllerOf(job) is { Kind: "CronJob" } owner)
             {
                 wake.Add(new ObjectKey(Resources.CronJobs, job.Namespace, owner.Name));
             }

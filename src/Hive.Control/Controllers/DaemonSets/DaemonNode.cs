@@ -68,6 +68,6 @@ internal sealed class DaemonNode
         Living.Remove(pod);
         Finished.Remove(pod);
         // The pod runs until its node has stopped it. A pod without a node does not run.
-        if (pod.Value.Spec.NodeName.Length > 0 && !PodRules.IsFinished(pod.Value)) Stopping.Add(pod);
+        if (pod.Value.Spec.NodeName.Length > 0 && !PodStatuses.HasEnded(pod.Value)) Stopping.Add(pod);
     }
 }

@@ -100,7 +100,7 @@ public sealed class DaemonSetController : IController
             DesiredNumberScheduled = wanted.Length,
             CurrentNumberScheduled = wanted.Count(node => node.HasPod),
             NumberMisscheduled = nodes.Count(node => !node.ShouldRun && node.HasPod),
-            NumberReady = wanted.Count(node => node.Oldest is { } pod && PodRules.IsReady(pod.Value)),
+            NumberReady = wanted.Count(node => node.Oldest is { } pod && PodStatuses.IsReady(pod.Value)),
             UpdatedNumberScheduled = wanted.Count(node => node.Oldest is { } pod ? node.IsNew(pod) : node.HasNewPod),
             NumberAvailable = available,
             NumberUnavailable = wanted.Length - available,

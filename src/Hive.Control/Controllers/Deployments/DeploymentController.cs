@@ -92,7 +92,7 @@ public sealed class DeploymentController : IController
         || SingleWriter.Guards(view, deployment);
 
     private static bool OldPodsRemain(IView view, Rollout rollout) => rollout.Old.Any(old =>
-        old.Replicas > 0 || view.OwnedBy<Pod>(old.Value.Metadata.Uid).Any(pod => !PodRules.IsFinished(pod.Value)));
+        old.Replicas > 0 || view.OwnedBy<Pod>(old.Value.Metadata.Uid).Any(pod => !PodStatuses.HasEnded(pod.Value)));
 
     private static List<RolloutSet> Claim(IView view, PlanBuilder plan, Stored<Deployment> deployment)
     {
@@ -229,7 +229,7 @@ public sealed class DeploymentController : IController
     private static void WakeOwner(ReplicaSet? set, IView view, IWakeList wake)
     {
         if (set is null) return;
-        if (Ownership.ControllerOf(set) is { } owner)
+        if (OwnerFacts.ControllerOf(set) is { } owner)
         {
             if (owner.Kind == "Deployment") wake.Add(new ObjectKey(Resources.Deployments, set.Namespace, owner.Name));
         }
@@ -244,9 +244,9 @@ public sealed class DeploymentController : IController
     /// <summary>Wakes a Deployment with strategy Recreate when an old pod has ended, and any one whose pod may have completed.</summary>
     private static void WakeAtEndOfPod(Pod? pod, IView view, IWakeList wake)
     {
-        if (pod is null || Ownership.ControllerOf(pod) is not { Kind: "ReplicaSet" } owner) return;
+        if (pod is null || OwnerFacts.ControllerOf(pod) is not { Kind: "ReplicaSet" } owner) return;
         if (view.Find<ReplicaSet>(pod.Namespace, owner.Name) is not { } set
-            || Ownership.ControllerOf(set.Value) is not { Kind: "Deployment" } above)
+            || OwnerFacts.ControllerOf(set.Value) is not { Kind: "Deployment" } above)
         {
             return;
         }

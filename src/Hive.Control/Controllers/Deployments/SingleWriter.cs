@@ -19,7 +19,7 @@ internal static class SingleWriter
         if (claims.Length == 0) return null;
         foreach (Stored<Pod> pod in view.All<Pod>(deployment.Namespace))
         {
-            if (PodRules.IsFinished(pod.Value)) continue;
+            if (PodStatuses.HasEnded(pod.Value)) continue;
             if (!RolloutOverlap.WrittenClaims(pod.Value.Spec).Any(claims.Contains)) continue;
             if (pod.IsTerminating || HasLostOwner(view, pod.Value)) return pod.Value;
         }
@@ -39,8 +39,8 @@ internal static class SingleWriter
     /// <summary>True for a pod that the garbage collector is about to delete.</summary>
     public static bool HasLostOwner(IView view, Pod pod)
     {
-        if (Ownership.ControllerOf(pod) is not { Kind: "ReplicaSet" }) return false;
+        if (OwnerFacts.ControllerOf(pod) is not { Kind: "ReplicaSet" }) return false;
         if (StrandedPods.OwnerOf(view, pod) is not { } set) return true;
-        return Ownership.ControllerOf(set) is { Kind: "Deployment" } && StrandedPods.OwnerOf(view, set) is null;
+        return OwnerFacts.ControllerOf(set) is { Kind: "Deployment" } && StrandedPods.OwnerOf(view, set) is null;
     }
 }

@@ -14,7 +14,7 @@ internal static class UniqueReplica
         }
         if (!Fencing.RunsOnce(replicas, template)) return false;
         // The deleted Deployment may have a successor, and the garbage collector is about to delete this ReplicaSet.
-        bool hasLostDeployment = Ownership.ControllerOf(owner) is { Kind: "Deployment" };
+        bool hasLostDeployment = OwnerFacts.ControllerOf(owner) is { Kind: "Deployment" };
         return hasLostDeployment || pods.Stopping.Count > 0;
     }
 
@@ -22,9 +22,9 @@ internal static class UniqueReplica
     private static bool IsPredecessor(IView view, Stored<Pod> stored, Deployment deployment)
     {
         Pod pod = stored.Value;
-        if (PodRules.IsFinished(pod)) return false;
+        if (PodStatuses.HasEnded(pod)) return false;
         if (!stored.IsTerminating && !SingleWriter.HasLostOwner(view, pod)) return false;
-        if (Ownership.ControllerOf(pod) is not { } set) return Selector.Of(deployment.Spec.Selector).Matches(pod.Metadata.Labels);
+        if (OwnerFacts.ControllerOf(pod) is not { } set) return Selector.Of(deployment.Spec.Selector).Matches(pod.Metadata.Labels);
         if (view.FindUid(set.Uid)?.Object is { } present && Ownership.IsControlledBy(present, deployment.Metadata.Uid)) return true;
         return set.Name == $"{deployment.Name}-{pod.Metadata.Labels.Get(DeploymentAnnotations.HashLabel)}";
     }

@@ -33,7 +33,7 @@ public sealed class DisruptionController : IController
         if (budget.Spec is { MaxUnavailable: not null } or { MinAvailable.IsText: true })
         {
             if (CountReplicas(view, pods, out expected) is { } error) return AllowNone(plan, stored, error);
-            if (pods.Find(pod => Ownership.ControllerOf(pod.Value) is null) is { } alone)
+            if (pods.Find(pod => OwnerFacts.ControllerOf(pod.Value) is null) is { } alone)
             {
                 plan.Tell(stored, EventWriting.Warning, "UnmanagedPods",
                     $"Pod {alone.Key.Name} has no controller, so it is not expected. To count such pods, set minAvailable to a number");
@@ -42,7 +42,7 @@ public sealed class DisruptionController : IController
         int desired = Desired(budget.Spec, expected);
         var disrupted = Disrupted(stored, pods, plan);
         int healthy = pods.Count(pod =>
-            PodRules.CountsTowardsReplicas(pod.Value) && PodRules.IsReady(pod.Value) && !disrupted.ContainsKey(pod.Key.Name));
+            PodStatuses.IsActive(pod.Value) && PodStatuses.IsReady(pod.Value) && !disrupted.ContainsKey(pod.Key.Name));
         int allowed = expected <= 0 ? 0 : Math.Max(0, healthy - desired);
         plan.Replace(stored, budget with
         {
@@ -97,7 +97,7 @@ public sealed class DisruptionController : IController
     {
         var counted = new HashSet<string>(StringComparer.Ordinal);
         sum = 0;
-        foreach (var pod in pods.Where(pod => Ownership.ControllerOf(pod.Value) is not null))
+        foreach (var pod in pods.Where(pod => OwnerFacts.ControllerOf(pod.Value) is not null))
         {
             if (OwnerOf(view, pod) is not { } owner) return $"found no controllers for pod \"{pod.Key.Name}\"";
             // During an update, a Deployment has several ReplicaSets. So use the Deployment's number.
@@ -123,7 +123,7 @@ public sealed class DisruptionController : IController
     }
 
     private static Stored? OwnerOf(IView view, Stored owned) =>
-        Ownership.ControllerOf(owned.Object!) is { } reference && view.FindUid(reference.Uid) is { } owner
+        OwnerFacts.ControllerOf(owned.Object!) is { } reference && view.FindUid(reference.Uid) is { } owner
             && owner.Key.Namespace == owned.Key.Namespace ? owner : null;
 
     private static int? Wanted(IView view, Stored? owner) => Scalable.Of(view, owner)?.Replicas.Wanted;

@@ -57,9 +57,9 @@ public static class ServiceTargets
         var targets = new List<ServiceTarget>();
         foreach (var pod in view.Matching<Pod>(service.Namespace, Selector.Of(service.Spec.Selector)))
         {
-            if (pod.Value.Status.PodIP.Length == 0 || PodRules.IsFinished(pod.Value)) continue;
+            if (pod.Value.Status.PodIP.Length == 0 || PodStatuses.HasEnded(pod.Value)) continue;
             var node = view.Find<Node>("", pod.Value.Spec.NodeName);
-            bool serving = PodRules.IsReady(pod.Value) && !IsLost(node);
+            bool serving = PodStatuses.IsReady(pod.Value) && !IsLost(node);
             bool ready = service.Spec.PublishNotReadyAddresses || (serving && !pod.IsTerminating);
             targets.Add(new ServiceTarget(pod, ready, serving, pod.IsTerminating, PortsOf(service, pod.Value)) { Zone = ZoneOf(node) });
         }

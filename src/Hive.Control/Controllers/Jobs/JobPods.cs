@@ -21,13 +21,13 @@ internal static class JobPods
     /// deleted without its pods.
     /// </summary>
     public static bool WasMadeBy(Pod pod, string job) =>
-        Ownership.ControllerOf(pod) is { } owner
+        OwnerFacts.ControllerOf(pod) is { } owner
             ? owner.Kind == "Job" && owner.Name == job
             : pod.Metadata.Labels.Get(JobLabels.JobName) == job;
 
     /// <summary>True if the pod has ended, or was deleted before it had a node.</summary>
     public static bool HasEnded(Stored<Pod> pod) =>
-        PodRules.IsFinished(pod.Value) || (pod.IsTerminating && pod.Value.Spec.NodeName.Length == 0);
+        PodStatuses.HasEnded(pod.Value) || (pod.IsTerminating && pod.Value.Spec.NodeName.Length == 0);
 
     /// <summary>
     /// Removes the finalizer. If the pod was deleted and has ended, this also removes the pod.

@@ -54,7 +54,7 @@ internal static class JobStatusRules
     public static JobStatus WithPods(JobStatus status, OwnedPods pods) => status with
     {
         Active = pods.Living.Count + pods.Created.Count,
-        Ready = pods.Living.Count(pod => PodRules.IsReady(pod.Value)),
+        Ready = pods.Living.Count(pod => PodStatuses.IsReady(pod.Value)),
         Terminating = pods.Stopping.Count(pod => !JobPods.HasEnded(pod)),
     };
 

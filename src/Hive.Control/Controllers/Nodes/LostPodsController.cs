@@ -18,7 +18,7 @@ public sealed class LostPodsController : IController
         new(Resources.Sessions, static (in change, view, wake) => WakeLost(change.Key.Name, view, wake)),
         new(Resources.Pods, static (in change, view, wake) =>
         {
-            if (change.Is<Pod>() is { } pod && PodRules.IsReady(pod)) WakeLost(pod.Spec.NodeName, view, wake);
+            if (change.Is<Pod>() is { } pod && PodStatuses.IsReady(pod)) WakeLost(pod.Spec.NodeName, view, wake);
         }),
     ];
 
@@ -29,7 +29,7 @@ public sealed class LostPodsController : IController
             return Plan.Nothing;
         }
         var plan = new PlanBuilder(view, now, Name) { IsFact = true };
-        foreach (var pod in view.PodsOn(key.Name).Where(pod => PodRules.IsReady(pod.Value)))
+        foreach (var pod in view.PodsOn(key.Name).Where(pod => PodStatuses.IsReady(pod.Value)))
         {
             if (plan.IsFull)
             {

@@ -28,7 +28,7 @@ internal static class StrandedPods
     /// <summary>True if a second copy does no harm while this one may still run.</summary>
     public static bool MayRunTwice(IView view, Pod pod)
     {
-        if (Ownership.ControllerOf(pod) is not { Kind: "ReplicaSet" or "ReplicationController" }) return false;
+        if (OwnerFacts.ControllerOf(pod) is not { Kind: "ReplicaSet" or "ReplicationController" }) return false;
         if (Fencing.HasIdentity(pod)) return false;
         if (OwnerOf(view, pod) is ReplicaSet set
             && OwnerOf(view, set) is Deployment { Spec.Strategy.Type: DeploymentStrategyType.Recreate })
@@ -58,7 +58,7 @@ internal static class StrandedPods
             taint => taint.Effect == TaintEffect.PreferNoSchedule || NodeTaints.IsTolerated(pod.Spec.Tolerations, taint));
 
     public static HiveObject? OwnerOf(IView view, HiveObject owned) =>
-        Ownership.ControllerOf(owned) is { } owner ? view.FindUid(owner.Uid)?.Object : null;
+        OwnerFacts.ControllerOf(owned) is { } owner ? view.FindUid(owner.Uid)?.Object : null;
 
     /// <summary>Null for a pod without a controller, or with one of a kind that Hive does not know.</summary>
     private static PodSpec? TemplateOf(IView view, Pod pod) => OwnerOf(view, pod) switch

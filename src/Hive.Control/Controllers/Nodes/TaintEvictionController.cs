@@ -60,7 +60,7 @@ public sealed class TaintEvictionController : IController
         if (taint.Key == NodeTaints.Unreachable && Fencing.IsFenced(pod))
         {
             if (!NodeFence.HasKilled(view, plan, node)) return false;
-            if (Ownership.ControllerOf(pod) is not null && !StrandedPods.HasOwnToleration(view, pod, taint)) seconds = 0;
+            if (OwnerFacts.ControllerOf(pod) is not null && !StrandedPods.HasOwnToleration(view, pod, taint)) seconds = 0;
         }
         else if (taint.Key == NodeTaints.Unreachable && Fencing.HasIdentity(pod))
         {

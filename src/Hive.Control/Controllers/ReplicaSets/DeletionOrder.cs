@@ -27,7 +27,7 @@ public static class DeletionOrder
     {
         int order = (left.Value.Spec.NodeName.Length > 0).CompareTo(right.Value.Spec.NodeName.Length > 0);
         if (order == 0) order = PhaseRank(left.Value).CompareTo(PhaseRank(right.Value));
-        if (order == 0) order = PodRules.IsReady(left.Value).CompareTo(PodRules.IsReady(right.Value));
+        if (order == 0) order = PodStatuses.IsReady(left.Value).CompareTo(PodStatuses.IsReady(right.Value));
         if (order == 0) order = Cost(left.Value).CompareTo(Cost(right.Value));
         if (order == 0) order = crowd[right.Value.Spec.NodeName].CompareTo(crowd[left.Value.Spec.NodeName]);
         if (order == 0) order = ReadySince(right.Value).CompareTo(ReadySince(left.Value));

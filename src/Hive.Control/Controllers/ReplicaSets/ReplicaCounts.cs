@@ -48,7 +48,7 @@ public readonly record struct ReplicaCounts(int Replicas, int FullyLabeled, int 
         foreach (var pod in pods.Living)
         {
             if (labels.All(label => string.Equals(pod.Metadata.Labels.Get(label.Key), label.Value, StringComparison.Ordinal))) labelled++;
-            if (PodRules.IsReady(pod.Value)) ready++;
+            if (PodStatuses.IsReady(pod.Value)) ready++;
             if (PodRules.IsAvailable(pod, minReadySeconds, plan)) available++;
         }
         return new ReplicaCounts(pods.Living.Count + pods.Created.Count, labelled, ready, available, pods.Stopping.Count)

@@ -40,7 +40,7 @@ public sealed class StandIns
         var kind = KindCatalog.BuiltIn.Of<T>();
         foreach (var pod in view.PodsOn(change.Key.Name))
         {
-            if (Ownership.ControllerOf(pod.Value) is not { } owner || owner.Kind != kind.Kind) continue;
+            if (OwnerFacts.ControllerOf(pod.Value) is not { } owner || owner.Kind != kind.Kind) continue;
             wake.Add(new ObjectKey(kind.QualifiedResource, pod.Key.Namespace, owner.Name));
         }
     });

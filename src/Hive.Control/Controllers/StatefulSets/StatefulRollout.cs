@@ -67,7 +67,7 @@ internal sealed class StatefulRollout
             {
                 if (!Create(index)) return false;
             }
-            else if (PodRules.IsFinished(pod.Value)
+            else if (PodStatuses.HasEnded(pod.Value)
                 || (_isOrdered && !pod.IsTerminating && IsOutdated(pod, index) && !IsOf(pod, CurrentRevision)))
             {
                 // A pod of an abandoned update must not block the next one.
@@ -87,13 +87,13 @@ internal sealed class StatefulRollout
     {
         var surplus = _byOrdinal.Where(entry => IsSurplus(entry.Key))
             .Select(entry => entry.Value).Reverse().ToArray();
-        var lowestUnready = surplus.LastOrDefault(pod => pod.IsTerminating || !PodRules.IsReady(pod.Value));
+        var lowestUnready = surplus.LastOrDefault(pod => pod.IsTerminating || !PodStatuses.IsReady(pod.Value));
         foreach (var pod in surplus)
         {
             if (!pod.IsTerminating)
             {
                 // An ordered set is often a cluster with members. If it has lost two, scaling down must not remove a third.
-                if (_isOrdered && pod != lowestUnready && !PodRules.IsReady(pod.Value)) return false;
+                if (_isOrdered && pod != lowestUnready && !PodStatuses.IsReady(pod.Value)) return false;
                 if (!_pods.Delete(pod, alongWith: () => SetClaimOwners(pod.Key.Name, pod.Value))) return false;
             }
             if (_isOrdered) return false;
@@ -112,7 +112,7 @@ internal sealed class StatefulRollout
         {
             if (!_byOrdinal.TryGetValue(_start + index, out var pod) || pod.IsTerminating || !IsOutdated(pod, index)) continue;
             // Fill has deleted it in this plan.
-            if (PodRules.IsFinished(pod.Value)) continue;
+            if (PodStatuses.HasEnded(pod.Value)) continue;
             if (IsHealthy(pod))
             {
                 if (unavailable >= most) return;
@@ -165,7 +165,7 @@ internal sealed class StatefulRollout
     {
         foreach (var pod in _pods.Living.Where(pod => pod.Metadata.Labels.Get(StatefulIdentity.PodNameLabel) != pod.Key.Name))
         {
-            if (Ownership.ControllerOf(pod.Value) is null) continue;
+            if (OwnerFacts.ControllerOf(pod.Value) is null) continue;
             var labels = pod.Metadata.Labels.With(StatefulIdentity.PodNameLabel, pod.Key.Name);
             TryWrite(() =>
             {
@@ -187,5 +187,5 @@ internal sealed class StatefulRollout
     private bool IsOutdated(Stored<Pod> pod, int index) => IsRolling && index >= _partition && !IsOf(pod, _revisions.Latest);
 
     private bool IsHealthy(Stored<Pod> pod) =>
-        PodRules.CountsTowardsReplicas(pod.Value) && PodRules.IsAvailable(pod, _set.Spec.MinReadySeconds, _plan);
+        PodStatuses.IsActive(pod.Value) && PodRules.IsAvailable(pod, _set.Spec.MinReadySeconds, _plan);
 }

@@ -56,7 +56,7 @@ public sealed class StatefulSetController : IController
     {
         int replicas = pods.Living.Count + pods.Stopping.Count + pods.Created.Count;
         var running = pods.Living.Concat(pods.Stopping);
-        int ready = running.Count(pod => PodRules.IsReady(pod.Value));
+        int ready = running.Count(pod => PodStatuses.IsReady(pod.Value));
         int OfRevision(string revision) => pods.Living.Count(pod => StatefulRollout.IsOf(pod, revision))
             + pods.Created.Count(pod => pod.Metadata.Labels.Get(TemplateRevisions.HashLabel) == revision);
         int updated = OfRevision(latest);

@@ -89,7 +89,7 @@ public sealed class AttachmentController : IController
         view.Find<CSIDriver>("", volume.Spec.Csi!.Driver) is not { Value.Spec.AttachRequired: false }
         && volume.Spec.ClaimRef is { } held && view.Find<PersistentVolumeClaim>(held.Namespace, held.Name) is { } claim
         && claim.Uid == held.Uid && claim.Value.Spec.VolumeName == volume.Name
-            ? UsedClaims.Users(view, claim.Key).Where(pod => pod.Value.Spec.NodeName.Length > 0 && !PodRules.IsFinished(pod.Value))
+            ? UsedClaims.Users(view, claim.Key).Where(pod => pod.Value.Spec.NodeName.Length > 0 && !PodStatuses.HasEnded(pod.Value))
                 .OrderBy(pod => pod.CreatedAt).ThenBy(pod => pod.Key)
             : [];
 

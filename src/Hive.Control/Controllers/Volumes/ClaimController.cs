@@ -186,7 +186,7 @@ public sealed class ClaimController : IController
 
     private static void TellOfConsumers(IView view, PlanBuilder plan, Stored<PersistentVolumeClaim> claim)
     {
-        Stored<Pod>[] pods = [.. UsedClaims.Users(view, claim.Key).Where(pod => PodRules.CountsTowardsReplicas(pod.Value))];
+        Stored<Pod>[] pods = [.. UsedClaims.Users(view, claim.Key).Where(pod => PodStatuses.IsActive(pod.Value))];
         if (pods.Length == 0)
         {
             plan.TellOnce(claim, EventWriting.Normal, "WaitForFirstConsumer", "waiting for first consumer to be created before binding");
@@ -202,6 +202,6 @@ public sealed class ClaimController : IController
         claim.Metadata.Annotations.Get(VolumeAnnotations.SelectedNode) is { Length: > 0 } selected
             ? selected
             : UsedClaims.Users(view, claim.Key)
-                .Where(pod => PodRules.CountsTowardsReplicas(pod.Value) && pod.Value.Spec.NodeName.Length > 0)
+                .Where(pod => PodStatuses.IsActive(pod.Value) && pod.Value.Spec.NodeName.Length > 0)
                 .OrderBy(pod => pod.CreatedAt).ThenBy(pod => pod.Key).FirstOrDefault()?.Value.Spec.NodeName;
 }

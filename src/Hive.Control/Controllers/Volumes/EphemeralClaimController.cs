@@ -26,7 +26,7 @@ public sealed class EphemeralClaimController : IController
 
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
     {
-        if (view.Find<Pod>(key) is not { IsTerminating: false } pod || PodRules.IsFinished(pod.Value)) return Plan.Nothing;
+        if (view.Find<Pod>(key) is not { IsTerminating: false } pod || PodStatuses.HasEnded(pod.Value)) return Plan.Nothing;
         var plan = new PlanBuilder(view, now, Name);
         foreach (var volume in pod.Value.Spec.Volumes)
         {

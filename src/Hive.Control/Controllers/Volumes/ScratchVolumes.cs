@@ -26,5 +26,5 @@ internal static class ScratchVolumes
     }
 
     private static bool IsEphemeral(PersistentVolumeClaim claim) =>
-        Ownership.ControllerOf(claim) is { Kind: "Pod" } pod && claim.Name.StartsWith(pod.Name + "-", StringComparison.Ordinal);
+        OwnerFacts.ControllerOf(claim) is { Kind: "Pod" } pod && claim.Name.StartsWith(pod.Name + "-", StringComparison.Ordinal);
 }

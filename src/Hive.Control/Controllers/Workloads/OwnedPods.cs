@@ -56,7 +56,7 @@ public sealed class OwnedPods
         }
         foreach (var pod in view.Orphans<Pod>(owner.Key.Namespace, matching))
         {
-            if (PodRules.CountsTowardsReplicas(pod.Value) && (adopts is null || adopts(pod.Value))) pods.Living.Add(pod);
+            if (PodStatuses.IsActive(pod.Value) && (adopts is null || adopts(pod.Value))) pods.Living.Add(pod);
         }
         return pods;
     }
@@ -126,7 +126,7 @@ public sealed class OwnedPods
             _plan.Report(refusal, _owner, Refusal.FailedDelete, $"Error deleting: {refusal.Message}");
             return false;
         }
-        if (Living.Remove(pod) && result == DeletionResult.Requested && Ownership.ControllerOf(pod.Value) is not null) Stopping.Add(pod);
+        if (Living.Remove(pod) && result == DeletionResult.Requested && OwnerFacts.ControllerOf(pod.Value) is not null) Stopping.Add(pod);
         Finished.Remove(pod);
         if (result != DeletionResult.AlreadyRequested)
         {
@@ -141,7 +141,7 @@ public sealed class OwnedPods
     /// </summary>
     public void AdoptOrphans()
     {
-        foreach (var pod in Living.Where(pod => Ownership.ControllerOf(pod.Value) is null))
+        foreach (var pod in Living.Where(pod => OwnerFacts.ControllerOf(pod.Value) is null))
         {
             if (!_plan.HasRoomOrLooksAgain()) return;
             _plan.Try(() => _plan.Replace(pod, Ownership.Adopted(pod.Value, _owner.Object!)));
@@ -162,7 +162,7 @@ public sealed class OwnedPods
     private static void WakeOwners<T>(Pod? pod, IView view, IWakeList wake, Func<T, LabelSelector?> selector) where T : HiveObject
     {
         if (pod is null) return;
-        if (Ownership.ControllerOf(pod) is { } owner)
+        if (OwnerFacts.ControllerOf(pod) is { } owner)
         {
             var kind = KindCatalog.BuiltIn.Of<T>();
             if (owner.Kind == kind.Kind) wake.Add(new ObjectKey(kind.QualifiedResource, pod.Namespace, owner.Name));
@@ -192,7 +192,7 @@ public sealed class OwnedPods
 
     private void Add(Stored<Pod> pod)
     {
-        if (PodRules.IsFinished(pod.Value)) Finished.Add(pod);
+        if (PodStatuses.HasEnded(pod.Value)) Finished.Add(pod);
         else if (pod.IsTerminating) Stopping.Add(pod);
         else Living.Add(pod);
     }

@@ -105,7 +105,7 @@ public sealed class TemplateRevisions
         var kind = KindCatalog.BuiltIn.Of<T>();
         foreach (var revision in new[] { change.Was<ControllerRevision>(), change.Is<ControllerRevision>() }.OfType<ControllerRevision>())
         {
-            if (Ownership.ControllerOf(revision) is not { } owner)
+            if (OwnerFacts.ControllerOf(revision) is not { } owner)
             {
                 foreach (var set in view.All<T>(revision.Namespace)) wake.Add(set.Key);
             }

@@ -81,7 +81,7 @@ internal sealed class DeviceKeeper(DevicePlugins plugins, Func<PodUid, string> p
     /// <summary>A pod keeps its devices between the restarts of its containers, and while it stops.</summary>
     public static bool HoldsDevices(PodView pod) =>
         pod.Observed is null || pod.Observed.Containers.Any(container => container.Phase != ContainerPhase.Exited)
-        || (pod.Memory.Record.Terminal is null && pod.Desired is { Pod.Status.Phase: not (PodPhase.Succeeded or PodPhase.Failed) });
+        || (pod.Memory.Record.Terminal is null && pod.Desired is { } desired && !PodStatuses.HasEnded(desired.Pod));
 
     /// <summary>Null if too few devices are free.</summary>
     private async Task<string[]?> AssignAsync(

@@ -31,7 +31,7 @@ internal sealed class ControllerRevisionKind() : KindDefinition<ControllerRevisi
 
     protected override void Fill(TableCells cells, ControllerRevision item, Time now)
     {
-        var owner = item.Metadata.OwnerReferences.FirstOrDefault(reference => reference.Controller == true);
+        var owner = OwnerFacts.ControllerOf(item);
         cells.Text(item.Metadata.Name).TextOr(owner is null ? null : Owner(owner), "<none>").Number(item.Revision).Age(item, now);
     }
 

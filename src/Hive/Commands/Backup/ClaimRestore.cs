@@ -34,7 +34,7 @@ internal static class ClaimRestore
     {
         string space = context.NamespaceOf(parsed), saved = parsed.GetRequiredValue(Name), name = parsed.GetValue(As) ?? saved;
         var objects = new VolumeObjects(context.Client, cancellation);
-        if (parsed.GetValue(OnNode) is { } node && !VolumeObjects.IsReady(await objects.GetAsync<Node>("", node)))
+        if (parsed.GetValue(OnNode) is { } node && !NodeReadiness.IsReady(await objects.GetAsync<Node>("", node)))
         {
             throw new UsageException($"the node {node} is not Ready; choose another one");
         }

@@ -7,16 +7,16 @@ namespace Hive.Commands.Nodes;
 internal sealed record DrainPlan(IReadOnlyList<Pod> Evicted, IReadOnlyList<string> Refusals)
 {
     /// <summary>The losses that no option controls.</summary>
-    public IEnumerable<string> Warnings => Evicted.Where(pod => IsAtWork(pod) && KeptFiles.AreWanted(pod))
+    public IEnumerable<string> Warnings => Evicted.Where(pod => PodStatuses.IsActive(pod) && KeptFiles.AreWanted(pod))
         .Select(pod => $"the files that {NameOf(pod)} has written outside its volumes end with it, as with a new version");
 
     public static DrainPlan Of(IEnumerable<Pod> pods, bool losesPods, bool losesFiles)
     {
-        Pod[] evicted = [.. pods.Where(pod => !MirrorPod.Is(pod) && ControllerOf(pod)?.Kind != "DaemonSet")];
+        Pod[] evicted = [.. pods.Where(pod => !MirrorPod.Is(pod) && OwnerFacts.ControllerOf(pod)?.Kind != "DaemonSet")];
         List<string> refusals = [];
-        foreach (Pod pod in evicted.Where(IsAtWork))
+        foreach (Pod pod in evicted.Where(PodStatuses.IsActive))
         {
-            if (!losesPods && ControllerOf(pod) is null)
+            if (!losesPods && OwnerFacts.ControllerOf(pod) is null)
             {
                 refusals.Add($"no controller would bring back {NameOf(pod)}; --force allows that");
             }
@@ -38,9 +38,4 @@ internal sealed record DrainPlan(IReadOnlyList<Pod> Evicted, IReadOnlyList<strin
         IEnumerable<Container> sidecars = pod.Spec.InitContainers.Where(container => container.RestartPolicy == "Always");
         return pod.Spec.InitContainers.Any(Mounts) && !pod.Spec.Containers.Concat(sidecars).Any(Mounts);
     }
-
-    private static bool IsAtWork(Pod pod) =>
-        pod.Metadata.DeletionTimestamp is null && pod.Status.Phase is not (PodPhase.Succeeded or PodPhase.Failed);
-
-    private static OwnerReference? ControllerOf(Pod pod) => pod.Metadata.OwnerReferences.FirstOrDefault(owner => owner.Controller == true);
 }

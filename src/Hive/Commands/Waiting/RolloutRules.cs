@@ -112,9 +112,9 @@ internal sealed class RolloutRules(IReadOnlyList<HiveObject> objects, bool needs
         var selector = LabelQuery.OfPairs(service.Spec.Selector);
         bool HasPods(HiveObject one) => Context.ObjectReader.TemplateOf(one) is { } made && selector.Matches(made.Metadata.Labels);
         if (!service.Spec.Selector.IsEmpty && !objects.Any(HasPods)) return State(service, RolloutStage.Hindered, "selects no pod");
-        Pod[] pods = [.. objects.OfType<Pod>().Where(pod => !service.Spec.Selector.IsEmpty && HasPods(pod) && !HasEnded(pod))];
+        Pod[] pods = [.. objects.OfType<Pod>().Where(pod => !service.Spec.Selector.IsEmpty && HasPods(pod) && !PodStatuses.HasEnded(pod))];
         bool needsPod = service.Spec.ClusterIP != "None" && !LastingAddress.HasAllPorts(service);
-        if (needsPod && pods.Length > 0 && !pods.Any(IsReady)) return State(service, RolloutStage.Underway, "has no ready pod");
+        if (needsPod && pods.Length > 0 && !pods.Any(PodStatuses.IsReady)) return State(service, RolloutStage.Underway, "has no ready pod");
         if (service.Status.LoadBalancer.Ingress is not [var first, ..]) return State(service, RolloutStage.Done, "");
         string ports = string.Join(", ", service.Spec.Ports.Select(port => port.Port).Distinct());
         return State(service, RolloutStage.Done, $"has the address {first.Ip}{first.Hostname}, port {ports}");
@@ -126,7 +126,7 @@ internal sealed class RolloutRules(IReadOnlyList<HiveObject> objects, bool needs
 
     private static RolloutState OfPods(HiveObject owner, int wanted, Pod[] current, int old)
     {
-        int ready = current.Count(IsReady);
+        int ready = current.Count(PodStatuses.IsReady);
         string text = $"{ready} of {wanted} ready" + (old > 0 ? $", {old} old left" : "");
         bool isDone = ready >= wanted && old == 0;
         return isDone ? State(owner, RolloutStage.Done, text) with { Pods = current } : Unfinished(owner, text, current);
@@ -149,18 +149,14 @@ internal sealed class RolloutRules(IReadOnlyList<HiveObject> objects, bool needs
     private static bool HasStarted(Pod pod) =>
         pod.Status.ContainerStatuses.Any(one => one.State.Waiting is null || one.LastState.Terminated is not null);
 
-    private static bool HasEnded(Pod pod) => pod.Status.Phase is PodPhase.Succeeded or PodPhase.Failed;
-
     private IEnumerable<T> Owned<T>(HiveObject owner) where T : HiveObject =>
         objects.OfType<T>().Where(one => one.Metadata.OwnerReferences.Any(reference => reference.Uid == owner.Metadata.Uid));
 
-    private Pod[] PodsOf(HiveObject owner) => [.. Owned<Pod>(owner).Where(pod => pod.Metadata.DeletionTimestamp is null && !HasEnded(pod))];
+    private Pod[] PodsOf(HiveObject owner) => [.. Owned<Pod>(owner).Where(pod => PodStatuses.IsActive(pod))];
 
     /// <summary>A deleted pod counts only while it is ready. One on a lost node would stay for long.</summary>
     private int CountRunning(HiveObject owner) =>
-        Owned<Pod>(owner).Count(pod => !HasEnded(pod) && (pod.Metadata.DeletionTimestamp is null || IsReady(pod)));
+        Owned<Pod>(owner).Count(pod => !PodStatuses.HasEnded(pod) && (pod.Metadata.DeletionTimestamp is null || PodStatuses.IsReady(pod)));
 
-    public static bool IsServing(Pod pod) => pod.Metadata.DeletionTimestamp is null && IsReady(pod);
-
-    public static bool IsReady(Pod pod) => pod.Status.Conditions.Any(one => one is { Type: "Ready", Status: "True" });
+    public static bool IsServing(Pod pod) => pod.Metadata.DeletionTimestamp is null && PodStatuses.IsReady(pod);
 }

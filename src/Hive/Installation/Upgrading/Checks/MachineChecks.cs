@@ -50,7 +50,7 @@ internal sealed class MachineChecks(UpgradeLink link, IReadOnlyList<UpgradeMembe
     internal static CheckResult CompareReadiness(IReadOnlySet<string> readyBefore, IEnumerable<Pod> pods)
     {
         Pod[] staying = [.. pods.Where(pod => readyBefore.Contains(pod.Metadata.Uid) && pod.Metadata.DeletionTimestamp is null)];
-        Pod[] lost = [.. staying.Where(pod => !PodStartCheck.IsReady(pod) && !RestartOnFailure.HasCompleted(pod))];
+        Pod[] lost = [.. staying.Where(pod => !PodStatuses.IsReady(pod) && !RestartOnFailure.HasCompleted(pod))];
         if (2 * lost.Length <= staying.Length) return CheckResult.Passed;
         return new($"{lost.Length} of {staying.Length} pods are no longer ready, such as {lost[0].Namespace}/{lost[0].Name}");
     }
@@ -63,7 +63,7 @@ internal sealed class MachineChecks(UpgradeLink link, IReadOnlyList<UpgradeMembe
     private IEnumerable<ServingCheck> OfPods(string node, Pod[] pods)
     {
         static bool MayBeServer(Pod pod) => pod.Spec.RestartPolicy == "Always" || RestartOnFailure.AppliesTo(pod.Metadata);
-        static bool Serves(Pod pod) => PodStartCheck.IsReady(pod) && MayBeServer(pod) && !PodStartCheck.IsTrial(pod);
+        static bool Serves(Pod pod) => PodStatuses.IsReady(pod) && MayBeServer(pod) && !PodStartCheck.IsTrial(pod);
         _readyPods.TryAdd(node, [.. pods.Where(Serves).Select(pod => pod.Metadata.Uid)]);
         _starts.TryAdd(node, new PodStartCheck(Path.Combine(InstalledPaths.StateFolder, node), stop => PodsOfAsync(node, stop)));
         CheckResult readiness = CompareReadiness(_readyPods[node], pods);

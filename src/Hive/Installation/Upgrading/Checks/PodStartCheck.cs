@@ -20,8 +20,6 @@ internal sealed class PodStartCheck(string folder, Func<CancellationToken, Task<
     /// <summary>The pod of an unfinished check. It stays for the next one, so a slow machine does not begin again.</summary>
     private string? _name;
 
-    public static bool IsReady(Pod pod) => pod.Status.Conditions.Any(one => one is { Type: "Ready", Status: ConditionStatus.True });
-
     public static bool IsTrial(Pod pod) => pod.Namespace == "kube-system" && pod.Name.StartsWith(Prefix, StringComparison.Ordinal);
 
     public async Task<CheckResult> RunAsync(CancellationToken cancellation)
@@ -49,7 +47,7 @@ internal sealed class PodStartCheck(string folder, Func<CancellationToken, Task<
             await Task.Delay(Round, cancellation);
             Pod[] pods = await list(cancellation);
             Pod? pod = pods.FirstOrDefault(one => IsTrial(one) && one.Name.StartsWith(name, StringComparison.Ordinal));
-            if (pod is not null && IsReady(pod)) return CheckResult.Passed;
+            if (pod is not null && PodStatuses.IsReady(pod)) return CheckResult.Passed;
             if (waited.Elapsed < Patience) continue;
             string? reason = pod?.Status.ContainerStatuses.Select(status => status.State.Waiting?.Reason).FirstOrDefault();
             return new($"a new pod is not ready: {reason ?? pod?.Status.Phase ?? "the queens do not show it"}");

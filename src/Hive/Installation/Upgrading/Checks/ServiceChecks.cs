@@ -116,7 +116,7 @@ internal sealed class ServiceChecks(IReadOnlyList<Service> services, IEnumerable
 
     /// <summary>If such a Service has no endpoint, the fault lies with Hive's controllers.</summary>
     private bool HasReadyPodHere(Service service) => service.Spec.Selector.Count > 0 && Pods
-        .Where(pod => pod.Namespace == service.Namespace && pod.Metadata.DeletionTimestamp is null && PodStartCheck.IsReady(pod))
+        .Where(pod => pod.Namespace == service.Namespace && pod.Metadata.DeletionTimestamp is null && PodStatuses.IsReady(pod))
         .Any(pod => service.Spec.Selector.All(label => pod.Metadata.Labels.Get(label.Key) == label.Value));
 
     private static Task<SocketError> ConnectAsync(IPEndPoint server, CancellationToken cancellation) => TryAsync(async limit =>
