@@ -49,13 +49,11 @@ internal static class TokenCommands
         {
             bool forQueen = parsed.GetValue(queen);
             string lasts = parsed.GetValue(life) ?? (forQueen ? "1h" : "24h");
-            if (!Duration.TryParse(lasts, out Duration span) || span.Nanoseconds <= 0)
-            {
-                throw new UsageException($"--ttl {lasts} is not a time span; use for example 30m or 48h");
-            }
+            TimeSpan span = DurationText.Read(lasts, life.Name);
+            if (span == TimeSpan.Zero) throw new UsageException("--ttl must be longer than 0s");
             string authority = AuthorityOf(context);
             string id = RandomNumberGenerator.GetString(Letters, IdLength), secret = RandomNumberGenerator.GetString(Letters, SecretLength);
-            DateTimeOffset until = TimeProvider.System.GetUtcNow() + TimeSpan.FromTicks(span.Nanoseconds / 100);
+            DateTimeOffset until = TimeProvider.System.GetUtcNow() + span;
             var made = new JsonObject
             {
                 ["metadata"] = new JsonObject { ["name"] = NamePrefix + id },

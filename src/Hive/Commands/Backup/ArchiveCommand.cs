@@ -24,17 +24,20 @@ internal static class ArchiveCommand
     {
         Description = "Bring the archive up to date and exit, for use with a timer",
     };
-    private static readonly Option<double> Every = new("--every")
+    private static readonly Option<string> Every = new("--every")
     {
-        Description = "Seconds between two reads of the log",
-        DefaultValueFactory = _ => 1,
+        Description = "The time between two reads of the log",
+        DefaultValueFactory = _ => "1s",
     };
     private static readonly Option<int> BaseAfter = new("--base-after")
     {
         Description = "Save a new snapshot when the log since the last one is larger than this many MiB and twice the last snapshot",
         DefaultValueFactory = _ => 256,
     };
-    private static readonly Option<double> Keep = new("--keep") { Description = "Number of days to keep; 0 keeps everything" };
+    private static readonly Option<string> Keep = new("--keep")
+    {
+        Description = "How long to keep, such as 30d. A number means days, and 0 keeps everything",
+    };
 
     public static Command Create()
     {
@@ -49,7 +52,7 @@ internal static class ArchiveCommand
             };
         command.SetAction((parsed, cancellation) => CommandContext.RunOnStoreAsync(parsed, async context =>
         {
-            TimeSpan every = Seconds(parsed.GetValue(Every), "--every"), keep = Days(parsed.GetValue(Keep));
+            TimeSpan every = ReadEvery(parsed), keep = ReadKeep(parsed);
             var folder = new ArchiveFolder(Path.GetFullPath(parsed.GetValue(To) ?? ""));
             using IDisposable held = folder.Lock();
             using EtcdClient client = EtcdClient.Connect(context.Settings);
@@ -113,18 +116,20 @@ internal static class ArchiveCommand
 
     private static void Say(string text) => Console.WriteLine($"archive: {text}");
 
-    private static TimeSpan Seconds(double value, string option) =>
-        value is >= 0.01 and <= 86_400
-            ? TimeSpan.FromSeconds(value)
-            : throw new UsageException(string.Create(CultureInfo.InvariantCulture, $"{option} {value}: use 0.01 to 86400 seconds"));
+    private static TimeSpan ReadEvery(ParseResult parsed)
+    {
+        TimeSpan every = DurationText.ReadTimeout(parsed, Every);
+        return every.TotalSeconds is >= 0.01 and <= 86_400 ? every : throw new UsageException("--every: use 0.01 to 86400 seconds");
+    }
 
     private static long Mebibytes(int value) =>
         value is >= 1 and <= 1_000_000
             ? (long)value << 20
             : throw new UsageException(string.Create(CultureInfo.InvariantCulture, $"--base-after {value}: use 1 to 1000000 MiB"));
 
-    private static TimeSpan Days(double value) =>
-        value is >= 0 and <= 36_500
-            ? TimeSpan.FromDays(value)
-            : throw new UsageException(string.Create(CultureInfo.InvariantCulture, $"--keep {value}: use 0 to 36500 days"));
+    private static TimeSpan ReadKeep(ParseResult parsed)
+    {
+        TimeSpan keep = DurationText.Read(parsed.GetValue(Keep) ?? "0", Keep.Name, unit: TimeSpan.FromDays(1));
+        return keep.TotalDays <= 36_500 ? keep : throw new UsageException("--keep: use 0 to 36500 days");
+    }
 }

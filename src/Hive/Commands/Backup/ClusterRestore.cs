@@ -67,10 +67,7 @@ internal static class ClusterRestore
     {
         RepositoryAccess access = RepositoryOptions.Given(parsed, parsed.GetValue(RepositoryOptions.Repository)
             ?? throw new UsageException("a new cluster knows no repository; give --repository and --password-file"), isForQueens: false);
-        if (!Moment.TrySpan(parsed.GetRequiredValue(Timeout), out TimeSpan patience))
-        {
-            throw new UsageException("--timeout needs a duration, such as 30m");
-        }
+        TimeSpan patience = DurationText.ReadTimeout(parsed, Timeout);
         bool installs = parsed.GetValue(OwnFile) is null;
         string file = Path.GetFullPath(parsed.GetValue(OwnFile) ?? InstalledPaths.ClusterFile);
         ClusterFile cluster = installs ? Machine(parsed.GetValue(Address)) : parsed.GetValue(Address) is null

@@ -13,7 +13,7 @@ namespace Hive.Commands.Backup;
 internal static class NodeRestoreCommand
 {
     private static readonly Argument<string> Name = new("node") { Description = "Name of the node. It may have been removed" };
-    private static readonly Option<string?> To = new("--to")
+    private static readonly Option<string?> To = new("--to", "--node")
     {
         Description = "The node that gets the volumes (default: for each workload, one that suits it and has room)",
     };
@@ -38,10 +38,7 @@ internal static class NodeRestoreCommand
 
     private static async Task<int> RunAsync(ParseResult parsed, CommandContext context, CancellationToken cancellation)
     {
-        if (!Moment.TrySpan(parsed.GetRequiredValue(Timeout), out TimeSpan patience))
-        {
-            throw new UsageException("--timeout needs a duration, such as 10m");
-        }
+        TimeSpan patience = DurationText.ReadTimeout(parsed, Timeout);
         if (parsed.GetValue(CommandContext.Namespace) is not null)
         {
             throw new UsageException("a node is restored for all namespaces; leave -n out");

@@ -43,7 +43,7 @@ internal static class RetentionCommand
         };
         command.SetAction((parsed, cancellation) => CommandContext.RunOnStoreAsync(parsed, async context =>
         {
-            TimeSpan? age = parsed.GetValue(Age) is { } text ? ParseAge(text) : null;
+            TimeSpan? age = parsed.GetValue(Age) is { } text ? DurationText.Read(text, Age.Name) : null;
             using EtcdClient etcd = EtcdClient.Connect(context.Settings);
             var client = new TravelClient(etcd);
             RetentionAnswer kept = await client.RetentionAsync(cancellation);
@@ -64,10 +64,6 @@ internal static class RetentionCommand
         }));
         return command;
     }
-
-    private static TimeSpan ParseAge(string text) => Moment.TrySpan(text, out TimeSpan age)
-        ? age
-        : throw new UsageException($"\"{text}\" is not a time span; use a value such as 3d, 1h30m or 45s");
 
     private static void Write(ParseResult parsed, RetentionAnswer kept, long oldest)
     {

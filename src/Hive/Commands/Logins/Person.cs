@@ -9,6 +9,7 @@ using Hive.Configuration;
 using Hive.Context;
 using Hive.Objects;
 using Hive.Platform.Certificates;
+using Hive.Terminal;
 
 namespace Hive.Commands.Logins;
 
@@ -48,7 +49,8 @@ internal sealed record Person(string Name, string[] Groups, TimeSpan Life, strin
         {
             throw new UsageException($"\"{TerminalText.Escape(odd)}\" cannot be the name of a user or group");
         }
-        if (!Moment.TrySpan(parsed.GetValue(For) ?? UsualLife, out TimeSpan life) || life < ShortestLife || life > LongestLife)
+        TimeSpan life = DurationText.Read(parsed.GetValue(For) ?? UsualLife, For.Name);
+        if (life < ShortestLife || life > LongestLife)
         {
             throw new UsageException("--for needs a duration from 10m to 3650d, such as 12h or 30d");
         }

@@ -24,7 +24,7 @@ internal static class ImportCommand
     private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Only print the report" };
     private static readonly Option<bool> Yes = new("--yes", "-y") { Description = "Do not ask" };
 
-    private static readonly Option<string?> Wait = new("--wait")
+    private static readonly Option<string> Wait = new("--wait", "--timeout")
     {
         Description = "How long to wait for the pods of webhooks and aggregated APIs (default: 2m)",
     };
@@ -118,9 +118,8 @@ internal static class ImportCommand
         };
     }
 
-    private static TimeSpan PatienceOf(ParseResult parsed) => parsed.GetValue(Wait) is not { } text ? new CopyOptions().Patience
-        : Moment.TrySpan(text, out TimeSpan span) ? span
-        : throw new UsageException($"--wait takes a duration such as 30s or 5m, and not \"{text}\"");
+    private static TimeSpan PatienceOf(ParseResult parsed) =>
+        parsed.GetValue(Wait) is null ? new CopyOptions().Patience : DurationText.ReadTimeout(parsed, Wait);
 
     /// <summary>Without a client profile, a command goes to the cluster of ~/.kube/config, which is usually the old one.</summary>
     private static async Task RefuseForeignTargetAsync(KubernetesClient client, CancellationToken cancellation)

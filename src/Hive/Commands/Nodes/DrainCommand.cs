@@ -24,10 +24,10 @@ internal sealed class DrainCommand(KubernetesClient client, string node, bool lo
         var name = new Argument<string>("name") { Description = "Name of the node" };
         var force = new Option<bool>("--force") { Description = "Also evict pods that no controller brings back" };
         var files = new Option<bool>("--delete-emptydir-data") { Description = "Also evict pods that lose the files of an emptyDir" };
-        var timeout = new Option<int>("--timeout")
+        var timeout = new Option<string>("--timeout")
         {
-            Description = "Maximum number of seconds to wait until its pods are gone",
-            DefaultValueFactory = _ => 600,
+            Description = "The longest time to wait until its pods are gone",
+            DefaultValueFactory = _ => "10m",
         };
         var command = new Command("drain",
             "Cordon a node, and evict its pods within their disruption budgets. Static pods and those of DaemonSets stay")
@@ -39,9 +39,10 @@ internal sealed class DrainCommand(KubernetesClient client, string node, bool lo
         };
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, context =>
         {
-            if (parsed.GetValue(timeout) < 1) throw new UsageException("--timeout must be at least 1 second");
+            TimeSpan limit = DurationText.ReadTimeout(parsed, timeout);
+            if (limit < Pause) throw new UsageException("--timeout must be at least 1 second");
             var drain = new DrainCommand(context.Client, parsed.GetRequiredValue(name), parsed.GetValue(force), parsed.GetValue(files));
-            return drain.RunAsync(TimeSpan.FromSeconds(parsed.GetValue(timeout)), cancellation);
+            return drain.RunAsync(limit, cancellation);
         }));
         return command;
     }

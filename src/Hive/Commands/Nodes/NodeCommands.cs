@@ -28,10 +28,10 @@ internal static class NodeCommands
     private static Command Remove()
     {
         var name = new Argument<string>("name") { Description = "Name of the node" };
-        var timeout = new Option<int>("--timeout")
+        var timeout = new Option<string>("--timeout")
         {
-            Description = "Maximum number of seconds to wait until its pods have stopped",
-            DefaultValueFactory = _ => 60,
+            Description = "The longest time to wait until its pods have stopped",
+            DefaultValueFactory = _ => "1m",
         };
         var command = new Command("remove",
             "Stop the pods of a machine, delete its node, and make its certificate invalid. To come back, the machine must join again")
@@ -42,6 +42,7 @@ internal static class NodeCommands
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
             string node = parsed.GetValue(name) ?? "", path = $"/api/v1/nodes/{Uri.EscapeDataString(node)}";
+            TimeSpan limit = DurationText.ReadTimeout(parsed, timeout);
             ApiAnswer answer = await CordonCommands.SetAsync(context.Client, node, isClosed: true, cancellation);
             // The pods of a Node that was deleted may wait for this command. A removal with a wrong time can be repeated.
             bool isKnown = answer.Ok || (answer.Code == 404
@@ -53,7 +54,6 @@ internal static class NodeCommands
             bool isReady = answer.Ok && IsReady(answer.Body);
             if (isReady)
             {
-                var limit = TimeSpan.FromSeconds(parsed.GetValue(timeout));
                 await StopPodsAsync(context, node, limit, cancellation);
                 await new StandbyDrain(context.Client, node, ConsoleReporter.Instance.Warn, cancellation).AwaitAsync(limit);
             }

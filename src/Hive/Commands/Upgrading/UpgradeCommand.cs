@@ -60,7 +60,7 @@ internal static class UpgradeCommand
         ParseResult parsed, CommandContext context, UpgradeClient queens, CancellationToken cancellation)
     {
         var programs = new GivenPrograms(parsed.GetValue(Files) ?? []);
-        var wish = new UpgradeWish(programs.All, parsed.GetValue(Skip) ?? [], new(SpanOf(parsed, Steady), SpanOf(parsed, Timeout)))
+        var wish = new UpgradeWish(programs.All, parsed.GetValue(Skip) ?? [], new(DurationText.ReadTimeout(parsed, Steady), DurationText.ReadTimeout(parsed, Timeout)))
         {
             Ignored = IgnoredOf(parsed),
         };
@@ -128,9 +128,4 @@ internal static class UpgradeCommand
         string? wrong = entries.FirstOrDefault(entry => entry.Split('/') is not [{ Length: > 0 }, { Length: > 0 }, ..]);
         return wrong is null ? entries : throw new UsageException($"--ignore needs a check's name or namespace/NAME, not \"{wrong}\"");
     }
-
-    private static TimeSpan SpanOf(ParseResult parsed, Option<string> option) =>
-        Moment.TrySpan(parsed.GetRequiredValue(option), out TimeSpan span)
-            ? span
-            : throw new UsageException($"{option.Name} needs a duration, such as 90s");
 }

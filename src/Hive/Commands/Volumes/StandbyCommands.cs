@@ -31,7 +31,7 @@ internal static class StandbyCommands
 
     public static Command Failover()
     {
-        var to = new Option<string?>("--to") { Description = "Go on only if this node has the newest copy" };
+        var to = new Option<string?>("--to", "--node") { Description = "Go on only if this node has the newest copy" };
         var command = new Command("failover", "Start a waiting claim of the class standby on its copy, and accept what that lacks")
         {
             VolumeCommands.Claim, CommandContext.Namespace, to, Yes, DryRun,

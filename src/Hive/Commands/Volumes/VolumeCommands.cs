@@ -49,7 +49,7 @@ internal static class VolumeCommands
 
     private static Command Move()
     {
-        var to = new Option<string?>("--to") { Description = "The node that gets the volume" };
+        var to = new Option<string?>("--to", "--node") { Description = "The node that gets the volume" };
         var cancel = new Option<bool>("--cancel") { Description = "End an interrupted move, and leave the volume where it is" };
         var command = new Command("move", "Move a claim's data to another node. Its pods are stopped, and then start there")
         {

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Hive.Configuration;
-using Hive.Objects;
+using Hive.Terminal;
 
 namespace Hive.Commands.Waiting;
 
@@ -42,17 +42,10 @@ internal sealed record WaitOptions(bool IsWanted, TimeSpan Timeout, TimeSpan Set
         if (isWanted && isDryRun) throw new UsageException("--dry-run changes nothing, so there is nothing for --wait to wait for");
         if (!isWanted && IsGiven(SettleOption)) throw new UsageException("--settle needs --wait");
         if (!isWanted && !waitsAnyway && IsGiven(TimeoutOption)) throw new UsageException("--timeout needs --wait");
-        return new(isWanted, Read(parsed, TimeoutOption), Read(parsed, SettleOption));
+        return new(isWanted, DurationText.ReadTimeout(parsed, TimeoutOption), DurationText.ReadTimeout(parsed, SettleOption));
     }
 
     /// <summary>For a command that has only <see cref="TimeoutOption"/>.</summary>
-    public static WaitOptions OnlyTimeout(ParseResult parsed) => new(IsWanted: false, Read(parsed, TimeoutOption), TimeSpan.Zero);
-
-    private static TimeSpan Read(ParseResult parsed, Option<string> option)
-    {
-        string text = parsed.GetValue(option) ?? "";
-        return Duration.TryParse(text, out Duration duration) && duration.Nanoseconds >= 0
-            ? TimeSpan.FromTicks(duration.Nanoseconds / TimeSpan.NanosecondsPerTick)
-            : throw new UsageException($"{option.Name} takes a duration such as 90s or 10m, not \"{text}\"");
-    }
+    public static WaitOptions OnlyTimeout(ParseResult parsed) =>
+        new(IsWanted: false, DurationText.ReadTimeout(parsed, TimeoutOption), TimeSpan.Zero);
 }
