@@ -84,7 +84,7 @@ public sealed class VolumeHistory
     public bool IsStray(string node, SnapshotId snapshot, long? label)
     {
         if (label is null || _record.Branches.Count == 0 || IsOlderThanBranches(snapshot)) return false;
-        if (IsDisplaced(snapshot)) return true;
+        if (IsDisplaced(snapshot) || WasRepeatedInAbsence(node, snapshot)) return true;
         SnapshotPlace place = Locate(snapshot, label);
         if (!IsForked(place)) return false;
 
@@ -102,13 +102,21 @@ public sealed class VolumeHistory
     /// <summary>True if the present data descends from another snapshot with the same number. The branches cannot show that.</summary>
     internal bool IsDisplaced(SnapshotId snapshot)
     {
-        bool PrecedesRepetition(VolumeBranch branch) => branch.RepeatsFrom is { } first
-            && snapshot.Epoch == first.Epoch
-            && snapshot.Number >= first.Number
-            && snapshot.UnixSeconds < first.UnixSeconds;
+        bool PrecedesRepetition(VolumeBranch branch) => branch.RepeatsFrom is { } first && snapshot.IsRepeatedBy(first);
         bool IsRivalOfBase(VolumeBranch branch) => branch.Base?.Snapshot.IsRivalOf(snapshot) == true;
 
         return _trunk.Any(PrecedesRepetition) || _trunk.Any(IsRivalOfBase);
+    }
+
+    /// <summary>True if a retired standby has a snapshot whose number the primary has given out again.</summary>
+    internal bool WasRepeatedInAbsence(string node, SnapshotId snapshot) =>
+        _record.Retired.Contains(node) && _record.MissedByRetired?.Any(snapshot.IsRepeatedBy) == true;
+
+    /// <summary>Returns the branches with a note that the primary repeats numbers. Returns null if each branch has such a note.</summary>
+    internal IReadOnlyList<VolumeBranch>? WithRepetition(SnapshotId first)
+    {
+        VolumeBranch? free = _trunk.LastOrDefault(branch => branch.RepeatsFrom is null);
+        return free is null ? null : [.. _branches.Select(branch => branch == free ? branch with { RepeatsFrom = first } : branch)];
     }
 
     /// <summary>

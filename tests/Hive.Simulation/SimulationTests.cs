@@ -40,6 +40,10 @@ public sealed class PodSimulationTests
         Assert.Null(Run.Execute(new RunOptions(47440465) { Scenario = Scenario.Pods }).Broken);
 
     [Fact]
+    public void Retired_standby_keeps_the_writes_that_a_resumed_primary_has_lost() =>
+        Assert.Null(Run.Execute(new RunOptions(520001751) { Scenario = Scenario.Machines }).Broken);
+
+    [Fact]
     public void Deleted_pod_ends_again_for_queens_that_have_forgotten_its_end() =>
         Assert.Null(Run.Execute(new RunOptions(431001150) { Scenario = Scenario.Pods }).Broken);
 

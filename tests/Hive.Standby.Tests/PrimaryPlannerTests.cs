@@ -377,6 +377,34 @@ public sealed class PrimaryPlannerTests
         Assert.Equal((null, At(3)), (next.Setback, next.LastFork?.Kept));
     }
 
+    [Fact]
+    public void Returning_standby_keeps_its_copy_after_a_resumed_primary_has_passed_its_numbers()
+    {
+        const long Mount = StandbyLimits.LeastMountId;
+        SnapshotId repeated = At(3) with { UnixSeconds = 10 }, tip = At(9) with { UnixSeconds = 16 };
+        StandbyRecord record = Well with { Branches = [new(Mount, Well.Epoch, "a")], Reached = new(tip, Mount) };
+        Dictionary<string, long> labels = new[] { At(2), At(3), At(4), repeated, tip }.ToDictionary(one => $"{one}", _ => Mount);
+        ReplicaReport primary = Serving(2) with { Snapshots = [At(2), repeated, tip], Labels = labels, Mount = Mount };
+
+        StandbyRecord next = Settle(record, primary, Copy(2, 3, 4) with { Labels = labels });
+
+        Assert.Equal((null, At(4)), (next.Setback, next.LastFork?.Kept));
+    }
+
+    [Theory]
+    [InlineData(10, false)]
+    [InlineData(3, true)]
+    public void Retired_standby_removes_its_image_only_if_the_primary_has_not_repeated_its_numbers(int timeOfMissed, bool isRemoved)
+    {
+        const long Mount = StandbyLimits.LeastMountId;
+        SnapshotId[] missed = [At(3) with { UnixSeconds = timeOfMissed }];
+        StandbyRecord record = Well with { Branches = [new(Mount, Well.Epoch, "a")], Retired = ["c"], MissedByRetired = missed };
+        Dictionary<string, long> labels = new() { [$"{At(4)}"] = Mount };
+        var state = new ReplicaFacts { HasImage = true, Snapshots = [At(4)], Labels = labels };
+
+        Assert.Equal(isRemoved, new ReplicaPlanner("c", record).NextCleanup(state) is ReplicaStep.RemoveImage);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

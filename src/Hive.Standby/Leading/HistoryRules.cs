@@ -24,7 +24,7 @@ internal static class HistoryRules
     public static StandbyRecord? Follow(VolumeStanding volume, VolumeGroup group)
     {
         if (!volume.IsAdmitted) return null;
-        return NoteFork(volume, group) ?? NotePosition(volume, group);
+        return NoteRepetition(volume) ?? NoteFork(volume, group) ?? NotePosition(volume, group);
     }
 
     /// <summary>Makes the primary's mount the present branch. A drone of an earlier release reports none.</summary>
@@ -205,6 +205,23 @@ internal static class HistoryRules
         return record.Next().WithoutConsent() with { Setback = null, Change = change, Problem = null };
     }
 
+    /// <summary>
+    /// Notes that the primary had resumed unnoticed, and has since passed the numbers of a node that was away.
+    /// Both copies have writes of their own, so the pods run on, and that node's snapshots become a fork.
+    /// </summary>
+    private static StandbyRecord? NoteRepetition(VolumeStanding volume)
+    {
+        StandbyRecord record = volume.Record;
+        SnapshotId[] own = volume.SnapshotsOn(record.Primary);
+        foreach (string node in record.Nodes.Where(node => node != record.Primary))
+        {
+            if (FindNewestOfPresentData(volume, node)?.Snapshot is not { } newest || own.Contains(newest)) continue;
+            if (own.FirstOrDefault(newest.IsRepeatedBy) is not { } first) continue;
+            if (volume.History.WithRepetition(first) is { } branches) return record.Next() with { Branches = branches };
+        }
+        return null;
+    }
+
     /// <summary>Lets a node keep its stray snapshots as a folder.</summary>
     private static StandbyRecord? NoteFork(VolumeStanding volume, VolumeGroup group) =>
         FindFork(volume, group) is { } fork ? volume.Record.Next() with { LastFork = fork } : null;
@@ -218,7 +235,8 @@ internal static class HistoryRules
         foreach (string node in record.Nodes.Where(node => volume.CurrentReportOf(node) is not null))
         {
             if (volume.StraysOn(node).LastOrDefault() is not { } stray) continue;
-            SnapshotId? backTo = volume.History.FindLastShared(volume.Locate(node, stray));
+            bool isRepeated = volume.History.WasRepeatedInAbsence(node, stray);
+            SnapshotId? backTo = isRepeated ? null : volume.History.FindLastShared(volume.Locate(node, stray));
             bool hasOwnCopy = stray.Epoch != record.Epoch && volume.ReportOf(node)!.OwnEpochs?.Contains(stray.Epoch) == true;
             return new StandbyFork(node, stray, group.UnixSeconds, backTo) { HasOwnCopy = hasOwnCopy };
         }

@@ -92,6 +92,7 @@ internal static class ProgressRules
     {
         StandbyRecord record = volume.Record;
         string[] left = [.. record.Retired.Where(node => volume.CurrentReportOf(node) is not { HasImage: false, IsBroken: false })];
-        return left.Length < record.Retired.Count ? record.Next() with { Retired = left } : null;
+        if (left.Length == record.Retired.Count) return null;
+        return record.Next() with { Retired = left, MissedByRetired = left.Length == 0 ? null : record.MissedByRetired };
     }
 }

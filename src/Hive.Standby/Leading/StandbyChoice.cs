@@ -14,7 +14,7 @@ internal static class StandbyChoice
             return group.Each(volume => volume.Record with { Target = null });
         }
         if ((group.Target ?? Choose(group)) is not { } node) return null;
-        return group.TryEach(volume => volume.Record.Standby == node ? null : WithStandby(volume.Record, node));
+        return group.TryEach(volume => volume.Record.Standby == node ? null : WithStandby(volume, node));
     }
 
     private static bool HasFailedForLong(VolumeGroup group) =>
@@ -34,10 +34,23 @@ internal static class StandbyChoice
             .FirstOrDefault()?.Name;
     }
 
-    private static StandbyRecord WithStandby(StandbyRecord record, string node)
+    private static StandbyRecord WithStandby(VolumeStanding volume, string node)
     {
+        StandbyRecord record = volume.Record;
         Invariant.Check(node != record.Primary);
         string[] retired = [.. record.Retired.Append(record.Standby).OfType<string>().Where(other => other != node)];
-        return record.Next() with { Standby = node, Retired = retired, HasCopy = false, LateSince = null };
+        SnapshotId[]? missed = retired.Length == 0 ? null : ListMissed(volume);
+        return record.Next() with { Standby = node, Retired = retired, MissedByRetired = missed, HasCopy = false, LateSince = null };
+    }
+
+    /// <summary>The primary deletes these snapshots once the next standby has a copy, so the record keeps their names.</summary>
+    private static SnapshotId[] ListMissed(VolumeStanding volume)
+    {
+        const int Kept = StandbyLimits.UnconfirmedSnapshots;
+        StandbyRecord record = volume.Record;
+        long confirmed = record.Protected?.Snapshot.Number ?? 0;
+        IEnumerable<SnapshotId> unconfirmed = volume.SnapshotsOn(record.Primary)
+            .Where(snapshot => snapshot.Epoch == record.Epoch && snapshot.Number > confirmed);
+        return [.. (record.MissedByRetired ?? []).Take(Kept).Union(unconfirmed.Take(Kept))];
     }
 }

@@ -16,8 +16,12 @@ public sealed class ReplicaPlanner(string node, StandbyRecord record)
         own.Intersect(theirs).MaxBy(snapshot => snapshot.Order);
 
     /// <summary>Finds a snapshot of the standby which shows that the primary went back. Returns null if there is none.</summary>
-    public static SnapshotId? FindAhead(SnapshotId newest, IEnumerable<SnapshotId> own, IEnumerable<SnapshotId> theirs) =>
-        theirs.LastOrDefault(other => other.Epoch == newest.Epoch && (other.Number > newest.Number || own.Any(other.IsRivalOf)));
+    public static SnapshotId? FindAhead(SnapshotId newest, IEnumerable<SnapshotId> own, IEnumerable<SnapshotId> theirs)
+    {
+        SnapshotId[] ofEpoch = [.. theirs.Where(other => other.Epoch == newest.Epoch)];
+        if (ofEpoch is [.., var last] && !own.Contains(last) && own.Any(last.IsRepeatedBy)) return last;
+        return ofEpoch.LastOrDefault(other => other.Number > newest.Number || own.Any(other.IsRivalOf));
+    }
 
     /// <summary>Says why this node does not take a snapshot now. Returns null if it does.</summary>
     public string? FindRefusal(SnapshotId snapshot, long? label, ReplicaReport present)

@@ -28,6 +28,9 @@ public sealed record SnapshotId(long Epoch, long Number, long UnixSeconds)
     /// <summary>True if a primary has given the same number to two snapshots, because it went back.</summary>
     public bool IsRivalOf(SnapshotId other) => Order == other.Order && UnixSeconds != other.UnixSeconds;
 
+    /// <summary>True if the other snapshot is later, and its number is not higher. The primary or its clock went back.</summary>
+    public bool IsRepeatedBy(SnapshotId other) => Epoch == other.Epoch && Number >= other.Number && UnixSeconds < other.UnixSeconds;
+
     public override string ToString() => $"{Epoch}-{Number}-{UnixSeconds}";
 
     private static long? NumberOf(string text) =>

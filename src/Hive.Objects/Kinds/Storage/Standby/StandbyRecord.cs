@@ -24,6 +24,12 @@ public sealed record StandbyRecord
     /// <summary>Former primaries and standbys that may still have a copy.</summary>
     public required IReadOnlyList<string> Retired { get; init; }
 
+    /// <summary>
+    /// The first snapshots that a retired standby had not confirmed. If the primary had resumed with an older
+    /// memory, only they show that this standby has lost writes. Null if no standby is retired.
+    /// </summary>
+    public IReadOnlyList<SnapshotId>? MissedByRetired { get; init; }
+
     /// <summary>The folders of the other volumes of its pods. Partners have common snapshots, and move together.</summary>
     public IReadOnlyList<string> Partners { get => field ?? []; init; }
 
