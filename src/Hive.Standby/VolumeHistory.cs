@@ -95,7 +95,7 @@ public sealed class VolumeHistory
         // A primary keeps its former writable copy, which has all writes of its snapshots. If a later epoch has
         // begun with those writes, the node may have deleted that copy, or lost it by going back.
         bool isOwn = _branches.Any(branch => branch.Node == node && branch.Epoch == snapshot.Epoch);
-        bool isInKeptCopy = (isOwn || MayBePromoted(node, snapshot)) && !WasHandedOver(place);
+        bool isInKeptCopy = isOwn && !WasHandedOver(place);
         return !isInKeptCopy && !IsUndone(place);
     }
 
@@ -194,14 +194,6 @@ public sealed class VolumeHistory
         _branches.Any(branch => branch.Epoch > place.Snapshot.Epoch && branch.Base is { } start && Contains(start, place));
 
     private bool IsUndone(SnapshotPlace place) => _branches.Any(branch => branch.Undone is { } undone && Contains(undone, place));
-
-    /// <summary>Without partners, a new primary begins with its last snapshot, which may be later than the base in the record.</summary>
-    private bool MayBePromoted(string node, SnapshotId snapshot)
-    {
-        if (_record.Partners.Count > 0) return false;
-        IEnumerable<VolumeBranch> promotions = _branches.Where(branch => branch.Node == node && snapshot.Epoch < branch.Epoch);
-        return promotions.Any(branch => branch.Base?.Snapshot.Epoch == snapshot.Epoch && StartOf(branch) < snapshot.Number);
-    }
 
     private bool IsOlderThanBranches(SnapshotId snapshot) =>
         snapshot.Epoch < _record.Origin || snapshot.Order.CompareTo((_branches[0].Epoch, StartOf(_branches[0]))) <= 0;

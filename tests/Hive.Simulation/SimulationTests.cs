@@ -44,6 +44,10 @@ public sealed class PodSimulationTests
         Assert.Null(Run.Execute(new RunOptions(520001751) { Scenario = Scenario.Machines }).Broken);
 
     [Fact]
+    public void Snapshot_that_a_former_primary_has_not_promoted_stays() =>
+        Assert.Null(Run.Execute(new RunOptions(520002259) { Scenario = Scenario.Machines }).Broken);
+
+    [Fact]
     public void Deleted_pod_ends_again_for_queens_that_have_forgotten_its_end() =>
         Assert.Null(Run.Execute(new RunOptions(431001150) { Scenario = Scenario.Pods }).Broken);
 

@@ -64,14 +64,15 @@ public sealed class StrayTests
     }
 
     [Fact]
-    public void Promoted_snapshot_beyond_the_recorded_base_stays_if_the_data_went_back_behind_it()
+    public void Snapshot_beyond_the_recorded_base_stays_on_the_node_that_took_over()
     {
         StandbyRecord promoted = PromotedFrom(new SnapshotPlace(At(5), Listed));
         var mount = new VolumeBranch(Listed + 3, 20, "c", new SnapshotPlace(At(6), Listed));
         var back = new VolumeBranch(30, 30, "b", new SnapshotPlace(At(4), Listed));
         StandbyRecord record = promoted with { Epoch = 30, Primary = "b", Base = At(4), Branches = [.. promoted.Branches, mount, back] };
 
-        Assert.False(new VolumeHistory(promoted).IsStray("c", At(6), Listed));
+        Assert.False(new VolumeHistory(promoted).IsStray("c", At(5), Listed));
+        Assert.True(new VolumeHistory(promoted).IsStray("c", At(6), Listed));
         Assert.True(new VolumeHistory(record).IsStray("c", At(6), Listed));
     }
 

@@ -32,8 +32,20 @@ internal static class ProgressRules
         if (primary.HasFolder && (record.IsStarted || record.Base is not null)) return Epochs.FromFolder(record, record.Primary);
         if (record.IsStarted || !primary.IsServing) return null;
         bool wasLocal = record.Change?.Kind == StandbyChangeKind.FromLocal;
-        StandbyRecord next = record.Next() with { IsStarted = true, Change = wasLocal ? null : record.Change };
-        return HistoryRules.WithMount(next, volume, group);
+        StandbyRecord begun = WithPromotedBase(record, volume);
+        StandbyRecord next = begun.Next() with { IsStarted = true, Change = wasLocal ? null : record.Change };
+        return HistoryRules.WithMount(next, volume.Under(begun), group);
+    }
+
+    /// <summary>A new primary may have got a later snapshot since the failover, and has then begun with that one.</summary>
+    private static StandbyRecord WithPromotedBase(StandbyRecord record, VolumeStanding volume)
+    {
+        SnapshotId? promoted = ReplicaPlanner.FindPromotable(record, volume.SnapshotsOn(record.Primary));
+        if (promoted is null || promoted == record.Base) return record;
+        SnapshotPlace start = volume.Locate(record.Primary, promoted);
+        VolumeBranch Rebased(VolumeBranch branch) => branch.Id == record.Epoch ? branch with { Base = start } : branch;
+
+        return record with { Base = promoted, Branches = [.. record.Branches.Select(Rebased)] };
     }
 
     private static StandbyRecord? NoteCopy(VolumeStanding volume, VolumeGroup group)

@@ -73,6 +73,9 @@ public sealed record VolumeStanding(string Name, StandbyRecord Record, IReadOnly
         }
     }
 
+    /// <summary>The same reports beside another record.</summary>
+    internal VolumeStanding Under(StandbyRecord record) => new(Name, record, Reports, Watch) { Mutant = Mutant };
+
     public ReplicaReport? ReportOf(string? node) => node is null ? null : Reports.GetValueOrDefault(node);
 
     public ReplicaReport? CurrentReportOf(string? node)

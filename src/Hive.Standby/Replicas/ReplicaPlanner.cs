@@ -23,6 +23,17 @@ public sealed class ReplicaPlanner(string node, StandbyRecord record)
         return ofEpoch.LastOrDefault(other => other.Number > newest.Number || own.Any(other.IsRivalOf));
     }
 
+    /// <summary>Finds the snapshot with which a new primary begins. Returns null if it has none that fits.</summary>
+    internal static SnapshotId? FindPromotable(StandbyRecord record, IEnumerable<SnapshotId> snapshots)
+    {
+        if (record.Base is not { } wanted) return null;
+        bool mustBeExact = record.Final is not null || record.Partners.Count > 0;
+        if (mustBeExact) return snapshots.Contains(wanted) ? wanted : null;
+
+        // The former primary may have delivered another snapshot since the leader has looked.
+        return snapshots.LastOrDefault(snapshot => snapshot.Epoch == wanted.Epoch && snapshot.Number >= wanted.Number);
+    }
+
     /// <summary>Says why this node does not take a snapshot now. Returns null if it does.</summary>
     public string? FindRefusal(SnapshotId snapshot, long? label, ReplicaReport present)
     {
@@ -123,13 +134,5 @@ public sealed class ReplicaPlanner(string node, StandbyRecord record)
     }
 
     /// <summary>Returns null once pods may have written, because a second copy of the base would lose their writes in silence.</summary>
-    private SnapshotId? FindBase(ReplicaFacts state)
-    {
-        if (record.IsStarted || record.Base is not { } wanted) return null;
-        bool mustBeExact = record.Final is not null || record.Partners.Count > 0;
-        if (mustBeExact) return state.Snapshots.Contains(wanted) ? wanted : null;
-
-        // The former primary may have delivered another snapshot since the leader has looked.
-        return state.Snapshots.LastOrDefault(snapshot => snapshot.Epoch == wanted.Epoch && snapshot.Number >= wanted.Number);
-    }
+    private SnapshotId? FindBase(ReplicaFacts state) => record.IsStarted ? null : FindPromotable(record, state.Snapshots);
 }
