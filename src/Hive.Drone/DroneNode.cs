@@ -193,8 +193,9 @@ public sealed class DroneNode
         if (_standing == NameStanding.Asking) return true;
 
         // The deadline of an earlier process serves only while no queen answers. Restored queens have forgotten it.
-        bool hasOnlyOldDeadline = _completed && !_clock.IsRenewed;
-        return hasOnlyOldDeadline && state is { Desired.Unique: true, Memory.Fenced: false };
+        bool hasOnlyOldDeadline = HasList && !_clock.IsRenewed;
+        bool mayStart = !state.Memory.Fenced;
+        return hasOnlyOldDeadline && mayStart && state.Desired is { Unique: true };
     }
 
     private void TakeComplete(DesiredMessage.Complete complete)

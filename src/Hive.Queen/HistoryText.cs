@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using Hive.Queen.Shell;
 using Hive.Raft;
 
 namespace Hive.Queen;
@@ -41,15 +42,25 @@ internal static class HistoryText
             return $"{name} keeps calling with an earlier list of queens. It was removed, or its machine went back in time. Stop it";
         }
         string recover = options.RunsAsEtcd ? ForceCluster : "run `hive recover`";
+        if (peer.Standing == PeerStanding.Outgrows)
+        {
+            return $"this queen went back in time, and does not lead while {name} calls it, which has writes{Since(peer.PartedAt)} that "
+                + "it lacks. Start the other queens, and it catches up. If they are gone for good, stop this queen, "
+                + $"and {recover} on {name}. To go on with the older data instead, stop all queens, and do that here";
+        }
         return $"acknowledged writes may be lost: {name} and this queen have different histories{Since(peer.PartedAt)}, because a machine "
             + $"went back in time. Stop all queens, and {recover} on the one whose data you want to keep";
     }
 
     /// <summary>Says which writes a member keeps after the cluster has replaced its history.</summary>
-    /// <param name="parted">The last entry that the cluster has too. Zero if that is unknown.</param>
-    public static string KeptWrites(WallTime parted, WallTime last) => parted == default
-        ? $"Its last write was at {Show(last)}"
-        : $"The cluster lacks its writes from {Show(parted)} to {Show(last)}";
+    /// <param name="applied">The time of its last applied entry. After a restart, its log goes further.</param>
+    public static string KeptWrites(StateDivergedException difference, WallTime applied)
+    {
+        var last = new WallTime(Math.Max(applied.Ticks, difference.LastEntryAt.Ticks));
+        return difference.PartedAt == default
+            ? $"Its last write was at {Show(last)}"
+            : $"The cluster lacks its writes from {Show(difference.PartedAt)} to {Show(last)}";
+    }
 
     private static string Rejoin(QueenOptions options) => options.RunsAsEtcd
         ? "To use the machine again, move its data folder elsewhere, run `etcdctl member add`, and start it with the printed variables"

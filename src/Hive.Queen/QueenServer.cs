@@ -142,7 +142,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
                     .AddRange(view.RefusedPeers.Select(peer => HistoryText.Describe(peer, members, _options))),
                 Epoch = view.Epoch,
                 RefusesPeer = !view.RefusedPeers.IsEmpty,
-                SeesRivalHistory = view.RefusedPeers.Any(peer => peer.Standing is PeerStanding.Forked or PeerStanding.Rival),
+                SeesRivalHistory = view.RefusedPeers.Any(peer => peer.HasOtherHistory),
                 IsStalled = stall.IsFault,
                 SeesCopy = view.Moves.Copies is [_, ..],
                 KeepsDivergedFiles = _comparison.KeepsDivergedFiles,
@@ -445,7 +445,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
     {
         try
         {
-            string writes = HistoryText.KeptWrites(difference.PartedAt, _storage.Store.LastStamp.Wall);
+            string writes = HistoryText.KeptWrites(difference, _storage.Store.LastStamp.Wall);
             if (DivergedFiles.Condemn(_options.Disk, _storage.Mark, writes) != DiskStatus.Ok) throw new IOException("the disk is full");
         }
         catch (IOException error)

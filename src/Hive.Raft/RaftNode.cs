@@ -97,6 +97,9 @@ public sealed class RaftNode
     /// <summary>With <see cref="Contradicted"/>: the time of the last entry that the leader has too. Zero if that is unknown.</summary>
     public WallTime ContradictedAfter => _core.Histories.ReplacedAfter ?? default;
 
+    /// <summary>The time of the log's last entry, which this member may not have applied yet.</summary>
+    public WallTime LastEntryAt => _core.Log.LastStamp.Wall;
+
     /// <inheritdoc cref="PeerGate.Dismissal"/>
     public Dismissal? Dismissal => _core.Histories.Dismissal;
 

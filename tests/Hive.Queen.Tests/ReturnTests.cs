@@ -80,19 +80,7 @@ public sealed class ReturnTests
     [Fact]
     public async Task Founder_that_goes_back_to_before_the_joins_keeps_its_writes_and_catches_up()
     {
-        await using LocalCluster cluster = await LocalCluster.StartAsync(1, later: Spare);
-        await cluster.UntilAnnouncedAsync();
-        await cluster.KillAsync(0);
-        cluster.CopyDirectory(0, Spare);
-        await cluster.StartMemberAsync(0);
-        await JoinAsync(cluster, 1);
-        await JoinAsync(cluster, 2);
-        for (int at = 0; at < 3; at++) await cluster.MustPutAsync(at, "key", "joined");
-        for (int at = 0; at < 3; at++) await cluster.KillAsync(at);
-        Directory.Delete(cluster.DirectoryOf(0), recursive: true);
-        Directory.Move(cluster.DirectoryOf(Spare), cluster.DirectoryOf(0));
-        await cluster.StartMemberAsync(0);
-        await cluster.MustPutAsync(0, "key", "alone");
+        await using LocalCluster cluster = await RestoreFounderOfThreeAsync();
 
         await cluster.StartMemberAsync(1);
         await cluster.StartMemberAsync(2);
@@ -103,6 +91,22 @@ public sealed class ReturnTests
         await cluster.MustPutAsync(0, "other", "value");
         Assert.Equal("joined", await cluster.ReadAsync(0, "key"));
         Assert.Contains(cluster[0].Status.Warnings, warning => warning.Contains("lacks its writes from 2", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Restored_founder_stops_leading_while_a_later_member_calls_it()
+    {
+        await using LocalCluster cluster = await RestoreFounderOfThreeAsync();
+
+        await cluster.StartMemberAsync(1);
+
+        bool SaysWhy(string warning) => warning.Contains("this queen went back in time", StringComparison.Ordinal);
+        await cluster.Eventually(() => cluster[0].Status.Warnings.Any(SaysWhy), "the warning");
+        Assert.True(cluster[0].Status.Leader.IsNone);
+
+        await cluster.KillAsync(1);
+        await cluster.Eventually(() => !cluster[0].Status.Leader.IsNone, "its return");
+        Assert.Equal("alone", await cluster.ReadAsync(0, "key"));
     }
 
     [Fact]
@@ -166,6 +170,25 @@ public sealed class ReturnTests
         await cluster.Eventually(() => cluster.Lines.Any(line => line.Contains("not welcome", StringComparison.Ordinal)), "a refused call");
         await cluster.MustPutAsync(1, "key", "undisturbed");
         Assert.DoesNotContain(cluster.Lines, line => line.EndsWith("REMOVED", StringComparison.Ordinal));
+    }
+
+    /// <summary>Only the founder runs afterwards. It is from before the joins, and has acknowledged a write since.</summary>
+    private static async Task<LocalCluster> RestoreFounderOfThreeAsync()
+    {
+        LocalCluster cluster = await LocalCluster.StartAsync(1, later: Spare);
+        await cluster.UntilAnnouncedAsync();
+        await cluster.KillAsync(0);
+        cluster.CopyDirectory(0, Spare);
+        await cluster.StartMemberAsync(0);
+        await JoinAsync(cluster, 1);
+        await JoinAsync(cluster, 2);
+        for (int at = 0; at < 3; at++) await cluster.MustPutAsync(at, "key", "joined");
+        for (int at = 0; at < 3; at++) await cluster.KillAsync(at);
+        Directory.Delete(cluster.DirectoryOf(0), recursive: true);
+        Directory.Move(cluster.DirectoryOf(Spare), cluster.DirectoryOf(0));
+        await cluster.StartMemberAsync(0);
+        await cluster.MustPutAsync(0, "key", "alone");
+        return cluster;
     }
 
     private static async Task<LocalCluster> StartAndStopThreeAsync()

@@ -48,6 +48,10 @@ public sealed class PodSimulationTests
         Assert.Null(Run.Execute(new RunOptions(520002259) { Scenario = Scenario.Machines }).Broken);
 
     [Fact]
+    public void Node_that_joins_again_from_a_later_epoch_gets_its_recovery() =>
+        Assert.Null(Run.Execute(new RunOptions(550000147) { Scenario = Scenario.Machines }).Broken);
+
+    [Fact]
     public void Deleted_pod_ends_again_for_queens_that_have_forgotten_its_end() =>
         Assert.Null(Run.Execute(new RunOptions(431001150) { Scenario = Scenario.Pods }).Broken);
 

@@ -133,10 +133,7 @@ internal sealed class LoopWorker(
         // Process messages before time. So a member that was suspended sees its leader's messages before it concludes that the
         // leader is silent.
         foreach (QueenInput input in inputs) core.Take(input);
-        if (core.Raft.Contradicted is { } entry)
-        {
-            throw new StateDivergedException(Storage.RebuildText.Contradicted(entry)) { PartedAt = core.Raft.ContradictedAfter };
-        }
+        if (core.Raft.Contradicted is not null) throw StateDivergedException.Contradicted(core.Raft);
         PassTime();
         // The mark must be durable before anything that this member does as a full member.
         OrderRepairMark();

@@ -13,6 +13,16 @@ public sealed class StateDivergedException(string message) : Exception(message)
 {
     /// <summary>The time of the last entry that the cluster has too. Zero if that is unknown.</summary>
     public WallTime PartedAt { get; init; }
+
+    /// <summary>The time of the last entry in this member's log. Zero if that is unknown.</summary>
+    public WallTime LastEntryAt { get; init; }
+
+    internal static StateDivergedException Contradicted(Raft.RaftNode raft) =>
+        new(Storage.RebuildText.Contradicted(raft.Contradicted!.Value))
+        {
+            PartedAt = raft.ContradictedAfter,
+            LastEntryAt = raft.LastEntryAt,
+        };
 }
 
 /// <summary>

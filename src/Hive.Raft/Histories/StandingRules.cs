@@ -18,6 +18,9 @@ public enum PeerStanding : byte
     /// <summary>The histories have parted, and so have the members or the epochs. A leader or the owner must decide.</summary>
     Rival,
 
+    /// <summary>This member went back. The peer's members grew from its own, and can elect a leader without them.</summary>
+    Outgrows,
+
     /// <summary>The peer leads a history that lacks entries of this member. This member must keep them and start anew.</summary>
     Replaces,
 
@@ -31,7 +34,7 @@ public enum PeerStanding : byte
 /// </summary>
 /// <remarks>
 /// While no member goes back and no epoch begins, committed entries never differ. So the standing is then
-/// never <c>Forked</c>, <c>Rival</c> or <c>Replaces</c>, and <c>Excludes</c> only for a removed member.
+/// only <c>Compatible</c> or <c>Outdated</c>, or <c>Excludes</c> for a removed member.
 /// </remarks>
 internal static class StandingRules
 {
@@ -82,8 +85,13 @@ internal static class StandingRules
         bool wentBack = HaveForked(own, theirs) || lacksOwnChange;
         // An only voter that has not gone back has removed this peer.
         if (!wentBack) return isAlone ? PeerStanding.Outdated : PeerStanding.Compatible;
-        return peerLeads && GrewFrom(theirs, own) ? PeerStanding.Replaces : PeerStanding.Rival;
+        if (!GrewFrom(theirs, own)) return PeerStanding.Rival;
+        if (peerLeads) return PeerStanding.Replaces;
+        return CanElectWithout(theirs.Members, own.Members) ? PeerStanding.Outgrows : PeerStanding.Rival;
     }
+
+    private static bool CanElectWithout(Membership later, Membership earlier) =>
+        2 * later.Voters.Count(voter => !earlier.IsVoter(voter)) > later.Voters.Length;
 
     /// <summary>True if a log has committed the members of an earlier one, and has changed them afterwards.</summary>
     private static bool GrewFrom(LogSummary later, LogSummary earlier) =>

@@ -157,6 +157,7 @@ internal sealed class StandbyRun : IRun
         {
             Violation.Unless(_timeline.Now < end, "volumes-recover", DescribeRecords);
             _nodeFaults.Settle();
+            _queens?.Settle();
             _world.Own(_owner.SettleAsync());
             RunFor(Calm);
         }

@@ -196,7 +196,7 @@ internal sealed class SimMember : IFaultPoints
     }
 
     /// <summary>Does what a queen does when its state must not be used again.</summary>
-    public void Condemn(StateDivergedException difference) => Guarded(() => EndCondemned(difference.PartedAt));
+    public void Condemn(StateDivergedException difference) => Guarded(() => EndCondemned(difference));
 
     /// <summary>
     /// Pauses the process while the time continues. A second pause does not shorten the first, because
@@ -472,12 +472,16 @@ internal sealed class SimMember : IFaultPoints
     {
         RaftNode raft = Core!.Raft;
         Violation.Unless(_world.Watcher.AllowsForks, "leader-completeness", () => $"the leader of member {Id} lacks {raft.Contradicted}");
-        EndCondemned(raft.ContradictedAfter);
+        EndCondemned(StateDivergedException.Contradicted(raft));
     }
 
-    private void EndCondemned(WallTime partedAt)
+    private void EndCondemned(StateDivergedException difference)
     {
-        DivergedFiles.Condemn(Disk, _storage!.Mark, HistoryText.KeptWrites(partedAt, Store!.LastStamp.Wall));
+        string writes = HistoryText.KeptWrites(difference, Store!.LastStamp.Wall);
+        string[] times = [.. writes.Split([" from ", " to "], StringSplitOptions.None).Skip(1)];
+        bool runsBackwards = times is [var from, var to] && string.CompareOrdinal(from, to) > 0;
+        Violation.Unless(!runsBackwards, "stated-loss-is-not-too-small", () => writes);
+        DivergedFiles.Condemn(Disk, _storage!.Mark, writes);
         throw new SimulatedCrash("a replaced history");
     }
 

@@ -60,8 +60,16 @@ internal sealed class MachineQueens
     {
         _isNemesisInCharge = false;
         _queens.Heal();
-        _queens.CheckAndRecover(areNodesAway: () => _world.Api.LaterEpochs.Describe(_world.Log.Epoch) is not null);
+        _queens.CheckAndRecover(AreNodesAway);
     }
+
+    /// <summary>A removed node can tell of a later epoch only after it has joined again.</summary>
+    public void Settle()
+    {
+        if (AreNodesAway()) _queens.CheckAndRecover(AreNodesAway);
+    }
+
+    private bool AreNodesAway() => _world.Api.LaterEpochs.Describe(_world.Log.Epoch) is not null;
 
     /// <summary>The faults of "queens" come less often here, because a database needs a leader for many seconds to do anything.</summary>
     private static QueensPlan Draw(SimRandom random, RunOptions options)

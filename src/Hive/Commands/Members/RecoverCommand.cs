@@ -27,7 +27,8 @@ internal static class RecoverCommand
         var command = new Command(
             "recover",
             "Continue the cluster with one remaining queen, if most queens are lost permanently.\n"
-            + "Without --yes it first shows which data would be kept and lost, and asks. If several queens remain, use the one with the highest term, and then the highest entry.")
+            + "Without --yes it first shows which data would be kept and lost, and asks. If several queens remain, leave out those whose "
+            + "machine was restored. Then use the one with the highest term, and then the highest entry.")
         {
             ClusterOption.File, Name, Data, Yes,
         };
