@@ -52,6 +52,10 @@ public sealed class PodSimulationTests
         Assert.Null(Run.Execute(new RunOptions(550000147) { Scenario = Scenario.Machines }).Broken);
 
     [Fact]
+    public void Lag_of_a_restarted_primary_outlasts_changes_of_the_leader() =>
+        Assert.Null(Run.Execute(new RunOptions(550000672) { Scenario = Scenario.Machines }).Broken);
+
+    [Fact]
     public void Deleted_pod_ends_again_for_queens_that_have_forgotten_its_end() =>
         Assert.Null(Run.Execute(new RunOptions(431001150) { Scenario = Scenario.Pods }).Broken);
 

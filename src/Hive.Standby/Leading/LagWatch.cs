@@ -32,11 +32,22 @@ public sealed class LagWatch
         }
         ObservePositions(volume, group);
         if (volume.CurrentPrimaryReport?.LagSeconds is { } lag) ProtectedAt = group.Now - lag;
+        else if (FindAgeOfCopy(volume, group) is { } age) ProtectedAt = Math.Min(ProtectedAt, group.Now - age);
         if (volume.ReportOf(record.Standby) is not null) HeardAt = group.Now;
 
         bool answers = volume.ReportOf(record.Standby) is { IsBroken: false, HasFolder: false };
         bool receives = volume.LastPrimaryReport?.TransferProblem is null;
         if (answers && receives && group.Takes(record.Standby)) WellAt = group.Now;
+    }
+
+    /// <summary>
+    /// A drone that has restarted knows no lag, and each new leader would count it from zero. The confirmed
+    /// snapshot bounds it instead. Returns null unless the primary may have later writes.
+    /// </summary>
+    private long? FindAgeOfCopy(VolumeStanding volume, VolumeGroup group)
+    {
+        if (Protected?.Snapshot is not { } confirmed || volume.CurrentPrimaryReport is not { IsServing: true } primary) return null;
+        return primary.Current == confirmed ? null : group.UnixSeconds - confirmed.UnixSeconds;
     }
 
     private void ObservePositions(VolumeStanding volume, VolumeGroup group)
