@@ -42,6 +42,10 @@ public sealed class IngressTableTests
         guarded = guarded with { Metadata = guarded.Metadata with { Annotations = range } };
         Ingress open = Ingress("open", 2, ("a.com", "Prefix", "/", "web"), ("a.com", "Prefix", "/login-help", "web"));
 
+        HTTPIngressPath own = guarded.Spec.Rules[0].Http!.Paths[0];
+        own = own with { Backend = new() { Service = new() { Name = service, Port = new() { Name = "http" } } } };
+        guarded = guarded with { Spec = guarded.Spec with { Rules = [new() { Host = "a.com", Http = new() { Paths = [own] } }] } };
+
         Assert.Equal(expected, Build(guarded, open).Find("a.com", request)?.Ingress);
     }
 

@@ -8,7 +8,7 @@ namespace Hive.Compose;
 /// </summary>
 internal sealed partial class Passwords(Element service)
 {
-    private const string Word = "(PASS(WORD|WD|PHRASE)?|_PWD?|SECRET|TOKEN|KEY|CREDENTIAL|SALT|_PIN|LICEN[CS]E|WEBHOOK)S?";
+    private const string Word = "(PASS(WORD|WD|PHRASE)?|_PWD?|SECRET|TOKEN|KEY|CREDENTIAL|SALT)S?";
 
     /// <summary>A shorter value, such as <c>yes</c>, is a switch, and would be found in many texts.</summary>
     private const int Shortest = 4;
@@ -20,8 +20,9 @@ internal sealed partial class Passwords(Element service)
 
     public static bool IsName(string variable) => SecretName().IsMatch(variable) && !PathName().IsMatch(variable);
 
-    /// <summary>True for ordinary words and short numbers, also as a path or an address. Tokens and logins have another form.</summary>
-    public static bool IsPlainSetting(string value) => Separator().Split(value).All(PlainWord().IsMatch);
+    /// <summary>True if neither the name nor the value of a variable hints at a secret.</summary>
+    public static bool IsPlainSetting(string name, string value) =>
+        !DoubtfulName().IsMatch(name) && Separator().Split(value).All(IsPlainPart);
 
     /// <summary>True if a value, or the words of a list, have a password.</summary>
     public bool AreIn(Element? value)
@@ -40,11 +41,17 @@ internal sealed partial class Passwords(Element service)
         || ShortOption().IsMatch(text)
         || _ofEnvironment.Any(password => text.Contains(password, StringComparison.Ordinal));
 
+    /// <summary>More words than two may be a passphrase.</summary>
+    private static bool IsPlainPart(string part) => part.Split('-', '_') is { Length: <= 2 } words && words.All(PlainWord().IsMatch);
+
+    [GeneratedRegex("PASS|PW|SECRET|TOKEN|KEY|CRED|AUTH|SALT|PIN|CODE|LOGIN|USERS|ACCOUNT|LICEN|HOOK", RegexOptions.IgnoreCase)]
+    private static partial Regex DoubtfulName();
+
     [GeneratedRegex(Word + "(?![A-Z])|AUTH$", RegexOptions.IgnoreCase)]
     private static partial Regex SecretName();
 
     /// <summary>A colon separates only a scheme or a port.</summary>
-    [GeneratedRegex(@"[ ,./_-]|://|:(?=\d{1,5}(?:/|$))")]
+    [GeneratedRegex(@"[,./]|://|:(?=\d{1,5}(?:/|$))")]
     private static partial Regex Separator();
 
     /// <summary>Such as <c>debug</c>, <c>Berlin</c>, <c>UTC</c>, <c>8080</c> or <c>db1</c>.</summary>

@@ -71,7 +71,7 @@ internal sealed class HiddenPasswords(ServiceScope service)
         bool MayHavePassword(EnvVar variable) =>
             Passwords.IsName(variable.Name)
             || _passwords.AreIn(service["environment"]?[variable.Name])
-            || (_hidesAll && !Passwords.IsPlainSetting(variable.Value));
+            || (_hidesAll && !Passwords.IsPlainSetting(variable.Name, variable.Value));
 
         EnvVar[] hidden = [.. variables.Where(variable => variable.Value.Length > 0 && MayHavePassword(variable))];
         if (hidden.Length > 0) AddVariables("passwords", hidden.ToDictionary(one => one.Name, one => Programs.Plain(one.Value)));

@@ -103,11 +103,21 @@ internal sealed class OrderCarrier(
         try
         {
             if (spec?.PodAmounts is { } shared) ControlGroups.MakeForPod(runtime.ControlGroup!, spec.Pod.Uid, shared);
-            return spec is null ? made : Started(made, await runtime.StartContainerAsync(spec, cancellation));
+            if (spec is null) return made;
+            OrderOutcome started = await runtime.StartContainerAsync(spec, cancellation);
+            return Started(made, WithoutSecrets(started, order.Container, spec));
         }
         finally
         {
             specs.Release(order);
         }
+    }
+
+    /// <summary>A first word that differs from the pod's own comes from a variable, and so perhaps from a Secret.</summary>
+    private static OrderOutcome WithoutSecrets(OrderOutcome outcome, Objects.Container container, ContainerSpec spec)
+    {
+        string? program = spec.Command.Concat(spec.Arguments).FirstOrDefault();
+        bool isWritten = program == container.Command.Concat(container.Args).FirstOrDefault();
+        return isWritten ? outcome : outcome with { Message = HiddenWords.Shorten(outcome.Message, program) };
     }
 }

@@ -169,7 +169,7 @@ public sealed class IngressTable
     private IngressRoute? FindGuard(string host, string path, IngressRoute found)
     {
         bool Protects(IngressRoute guard) =>
-            guard.Target.Service == found.Target.Service
+            (guard.Namespace, guard.Service) == (found.Namespace, found.Service)
             && guard.Path.Length > found.Path.Length
             && path.StartsWith(guard.Path, StringComparison.Ordinal)
             && (guard.Host == found.Host || guard.Host == host);

@@ -31,7 +31,7 @@ public sealed record PolicyEntry(string TargetMark, string Kind, string Version,
         return new(target.Mark, policy.Kind, GatewayApi.MarkOf(policy), selector);
     }
 
-    /// <summary>If the entries are too long, each of the largest namespaces gets one entry, which closes all of its routes.</summary>
+    /// <summary>Beyond about this length, each of the largest namespaces gets one entry, which closes all of its routes.</summary>
     public static IEnumerable<string> Write(ILookup<string, PolicyEntry> byNamespace, int mostCharacters)
     {
         static long LengthOf(IEnumerable<PolicyEntry> entries) => entries.Distinct().Sum(entry => (long)entry.ToString().Length);

@@ -50,6 +50,7 @@ public sealed class PasswordTests
     [InlineData("healthcheck: {test: [CMD, /app, check, summer]}, post_start: [{command: login summer}]", "")]
     [InlineData("environment: {ADMIN: 'ann:summer', FIRST_USER: summer2027, DSN: 'https://summer@sentry.example/1'}", "")]
     [InlineData("environment: {NOTIFY: 'https://hooks.example/T01/Xsummer4', OPTIONS: -Dlogin=summer}", "")]
+    [InlineData("environment: {ADMINPWD: summer, DBPW: summer, PASSCODE: summer, A: summer-horse-battery, B: host db pw summer}", "")]
     [InlineData("configs: [users]", "configs: {users: {content: 'ann summer'}}")]
     [InlineData("labels: {homepage.widget.key: summer, traefik.http.middlewares.a.basicauth.users: 'ann:summer'}", "")]
     public void Password_of_an_unknown_form_reaches_a_cluster_only_in_Secrets(string keys, string rest)

@@ -65,9 +65,10 @@ internal sealed class ProbeRunner(IContainerRuntime runtime, ContainerPauses pau
         string problem = outcome.Problem;
         if (secret is not null) problem = problem.Replace(string.Join(' ', secret), shown, StringComparison.Ordinal);
         string words = outcome.Output.Trim();
-        return OrderOutcome.Refused("", outcome.ExitCode is { } code
+        string message = outcome.ExitCode is { } code
             ? $"command {shown} exited with {code}: {words}"
-            : problem.Length > 0 ? problem : words);
+            : problem.Length > 0 ? problem : words;
+        return OrderOutcome.Refused("", HiddenWords.Shorten(message, secret?[0]));
     }
 
     /// <summary>Returns null if the command shall run as it stands in the pod.</summary>

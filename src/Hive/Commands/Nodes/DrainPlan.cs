@@ -8,7 +8,7 @@ internal sealed record DrainPlan(IReadOnlyList<Pod> Evicted, IReadOnlyList<strin
 {
     /// <summary>The losses that no option controls.</summary>
     public IEnumerable<string> Warnings => Evicted.Where(pod => PodStatuses.IsActive(pod) && KeptFiles.AreWanted(pod))
-        .Select(pod => $"the files that {NameOf(pod)} has written outside its volumes end with it, as with a new version");
+        .Select(pod => $"{NameOf(pod)} loses the files outside its volumes, as with a new version");
 
     public static DrainPlan Of(IEnumerable<Pod> pods, bool losesPods, bool losesFiles)
     {

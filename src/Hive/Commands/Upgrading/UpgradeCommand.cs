@@ -60,7 +60,8 @@ internal static class UpgradeCommand
         ParseResult parsed, CommandContext context, UpgradeClient queens, CancellationToken cancellation)
     {
         var programs = new GivenPrograms(parsed.GetValue(Files) ?? []);
-        var wish = new UpgradeWish(programs.All, parsed.GetValue(Skip) ?? [], new(DurationText.ReadTimeout(parsed, Steady), DurationText.ReadTimeout(parsed, Timeout)))
+        TimeSpan steady = DurationText.ReadTimeout(parsed, Steady), timeout = DurationText.ReadTimeout(parsed, Timeout);
+        var wish = new UpgradeWish(programs.All, parsed.GetValue(Skip) ?? [], new(steady, timeout))
         {
             Ignored = IgnoredOf(parsed),
         };
