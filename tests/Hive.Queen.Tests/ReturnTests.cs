@@ -100,7 +100,7 @@ public sealed class ReturnTests
 
         await cluster.StartMemberAsync(1);
 
-        bool SaysWhy(string warning) => warning.Contains("this queen went back in time", StringComparison.Ordinal);
+        static bool SaysWhy(string warning) => warning.Contains("this queen went back in time", StringComparison.Ordinal);
         await cluster.Eventually(() => cluster[0].Status.Warnings.Any(SaysWhy), "the warning");
         Assert.True(cluster[0].Status.Leader.IsNone);
 

@@ -35,7 +35,7 @@ internal static class Repairs
     private static bool HasMetChange(Trouble trouble, TimelineEntry change, HiveObject? changed)
     {
         if (trouble.Finding.IsSymptom || changed is null) return false;
-        Pod[] staying = [.. trouble.Pods.Where(pod => PodStatuses.IsActive(pod))];
+        Pod[] staying = [.. trouble.Pods.Where(PodStatuses.IsActive)];
         if (changed is ConfigMap or Secret) return staying.Any(pod => pod.Metadata.CreationTimestamp > Time.From(change.Time));
         if (Workload.Of(changed) is not { IsRolledOut: true }) return false;
         return trouble.Finding.Rule == "target-port" || (trouble.Subject == change.Subject && staying.Length > 0);

@@ -25,7 +25,7 @@ internal sealed class PathWatch(PodNetwork pods, Func<IEnumerable<Node>> nodes, 
     {
         ImmutableArray<NodePath> all = pods.Paths;
         HashSet<string> ready = all.IsEmpty ? [] : [.. nodes()
-            .Where(node => NodeReadiness.IsReady(node)).Select(node => node.Name)];
+            .Where(NodeReadiness.IsReady).Select(node => node.Name)];
         string[] isolated = all.IsEmpty ? [] : [.. nodes().Where(NodeIsolation.IsIsolated).Select(node => node.Name)];
         ready.UnionWith(isolated);
         var pause = TimeSpan.FromSeconds(Math.Clamp(ready.Count, ShortestPauseSeconds, LongestPauseSeconds));

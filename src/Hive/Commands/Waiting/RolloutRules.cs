@@ -152,7 +152,7 @@ internal sealed class RolloutRules(IReadOnlyList<HiveObject> objects, bool needs
     private IEnumerable<T> Owned<T>(HiveObject owner) where T : HiveObject =>
         objects.OfType<T>().Where(one => one.Metadata.OwnerReferences.Any(reference => reference.Uid == owner.Metadata.Uid));
 
-    private Pod[] PodsOf(HiveObject owner) => [.. Owned<Pod>(owner).Where(pod => PodStatuses.IsActive(pod))];
+    private Pod[] PodsOf(HiveObject owner) => [.. Owned<Pod>(owner).Where(PodStatuses.IsActive)];
 
     /// <summary>A deleted pod counts only while it is ready. One on a lost node would stay for long.</summary>
     private int CountRunning(HiveObject owner) =>
