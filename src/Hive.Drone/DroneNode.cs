@@ -194,8 +194,9 @@ public sealed class DroneNode
 
         // The deadline of an earlier process serves only while no queen answers. Restored queens have forgotten it.
         bool hasOnlyOldDeadline = HasList && !_clock.IsRenewed;
-        bool mayStart = !state.Memory.Fenced;
-        return hasOnlyOldDeadline && mayStart && state.Desired is { Unique: true };
+
+        // A fenced pod starts nothing, and must still be stopped and removed.
+        return hasOnlyOldDeadline && !state.Memory.Fenced && state.Desired is { Unique: true };
     }
 
     private void TakeComplete(DesiredMessage.Complete complete)

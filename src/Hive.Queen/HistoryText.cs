@@ -42,14 +42,8 @@ internal static class HistoryText
             return $"{name} keeps calling with an earlier list of queens. It was removed, or its machine went back in time. Stop it";
         }
         string recover = options.RunsAsEtcd ? ForceCluster : "run `hive recover`";
-        if (peer.Standing == PeerStanding.Outgrows)
-        {
-            return $"this queen went back in time, and does not lead while {name} calls it, which has writes{Since(peer.PartedAt)} that "
-                + "it lacks. Start the other queens, and it catches up. If they are gone for good, stop this queen, "
-                + $"and {recover} on {name}. To go on with the older data instead, stop all queens, and do that here";
-        }
         return $"acknowledged writes may be lost: {name} and this queen have different histories{Since(peer.PartedAt)}, because a machine "
-            + $"went back in time. Stop all queens, and {recover} on the one whose data you want to keep";
+            + $"went back in time. Stop all queens, and {recover} on one whose machine was not restored";
     }
 
     /// <summary>Says which writes a member keeps after the cluster has replaced its history.</summary>

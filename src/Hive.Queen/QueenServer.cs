@@ -130,7 +130,10 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
                 errors.Add($"journal entries {damage.From} to {damage.To} are damaged and not yet repaired. {RebuildText.WithoutCopy}");
             }
             ImmutableArray<QueenMember> members = _members.Of(view.Membership);
-            if (view.Rebuild is { } rebuild) errors.Add(RebuildText.Progress(rebuild, !view.Leader.IsNone, _options));
+            if (view.Rebuild is { } rebuild)
+            {
+                errors.Add(RebuildText.Progress(rebuild, !view.Leader.IsNone, _options, wasReplaced: _comparison.KeepsDivergedFiles));
+            }
             string[] differences = _comparison.Differences;
             errors.AddRange(differences);
             if (_space.IsLow) errors.Add("the disk is nearly full: writes that need more space are rejected");
@@ -142,7 +145,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
                     .AddRange(view.RefusedPeers.Select(peer => HistoryText.Describe(peer, members, _options))),
                 Epoch = view.Epoch,
                 RefusesPeer = !view.RefusedPeers.IsEmpty,
-                SeesRivalHistory = view.RefusedPeers.Any(peer => peer.HasOtherHistory),
+                SeesRivalHistory = view.RefusedPeers.Any(peer => peer.Standing is PeerStanding.Forked or PeerStanding.Rival),
                 IsStalled = stall.IsFault,
                 SeesCopy = view.Moves.Copies is [_, ..],
                 KeepsDivergedFiles = _comparison.KeepsDivergedFiles,

@@ -116,7 +116,7 @@ internal sealed class RaftCore
     /// §4.2.2).
     /// </summary>
     public bool Promotable => Log.Memberships.IsVoterSince(Log.Commit, Self) && !Log.IsInstalling && IsWhole && !Addresses.IsSuspended(Self)
-        && Histories is { Dismissal: null, StandsBack: false };
+        && Histories.Dismissal is null;
 
     /// <summary>
     /// True while the leader is believed to be alive. Voters then refuse to depose it (thesis

@@ -115,6 +115,7 @@ public sealed class VolumeHistory
     /// <summary>Returns the branches with a note that the primary repeats numbers. Returns null if each branch has such a note.</summary>
     internal IReadOnlyList<VolumeBranch>? WithRepetition(SnapshotId first)
     {
+        // The note holds for the whole trunk, so any of its branches can carry it.
         VolumeBranch? free = _trunk.LastOrDefault(branch => branch.RepeatsFrom is null);
         return free is null ? null : [.. _branches.Select(branch => branch == free ? branch with { RepeatsFrom = first } : branch)];
     }

@@ -94,19 +94,22 @@ public sealed class ReturnTests
     }
 
     [Fact]
-    public async Task Restored_founder_stops_leading_while_a_later_member_calls_it()
+    public async Task Restored_founder_never_leads_again_once_a_later_member_has_called_it()
     {
         await using LocalCluster cluster = await RestoreFounderOfThreeAsync();
 
         await cluster.StartMemberAsync(1);
-
-        static bool SaysWhy(string warning) => warning.Contains("this queen went back in time", StringComparison.Ordinal);
-        await cluster.Eventually(() => cluster[0].Status.Warnings.Any(SaysWhy), "the warning");
-        Assert.True(cluster[0].Status.Leader.IsNone);
-
+        await cluster.Eventually(() => cluster.Lines.Any(line => line.StartsWith("1 FAILED", StringComparison.Ordinal)), "its stop");
         await cluster.KillAsync(1);
-        await cluster.Eventually(() => !cluster[0].Status.Leader.IsNone, "its return");
-        Assert.Equal("alone", await cluster.ReadAsync(0, "key"));
+        await cluster.StartMemberAsync(0);
+
+        static bool SaysWhy(string error) => error.Contains("waits for the queens that joined later", StringComparison.Ordinal);
+        await cluster.Eventually(() => cluster[0].Status.Errors.Any(SaysWhy), "its advice");
+        await cluster.StartMemberAsync(1);
+        await cluster.StartMemberAsync(2);
+        await cluster.Eventually(() => !cluster[0].IsRebuilding, "its rebuild");
+        await cluster.MustPutAsync(0, "other", "value");
+        Assert.Equal("joined", await cluster.ReadAsync(0, "key"));
     }
 
     [Fact]

@@ -43,7 +43,8 @@ internal sealed class RebuildWatch(RaftNode raft, QueenOptions options)
     private void Tell(TimeSpan now)
     {
         _nextLine = now + options.Limits.RebuildReport;
-        string line = RebuildText.Progress(Progress!, !raft.Leader.IsNone, options);
+        bool wasReplaced = Progress!.WasAlone && DivergedFiles.Describe(options.Disk) is not null;
+        string line = RebuildText.Progress(Progress, !raft.Leader.IsNone, options, wasReplaced);
         if (line != _lastLine) options.Log(QueenLogLevel.Warning, line);
         _lastLine = line;
     }

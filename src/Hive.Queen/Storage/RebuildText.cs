@@ -43,12 +43,19 @@ internal static class RebuildText
             $"{Cause(facts)}{moved}. It rebuilds itself from the other members, and counts in no majority until then");
     }
 
-    public static string Progress(RebuildProgress progress, bool hasLeader, QueenOptions options)
+    /// <param name="wasReplaced">True if the member keeps the files of a history that other members have replaced.</param>
+    public static string Progress(RebuildProgress progress, bool hasLeader, QueenOptions options, bool wasReplaced)
     {
         string done = progress.Needs > LogIndex.Zero
             ? $"it has {progress.Has} of {progress.Needs} log entries"
             : "it has copied nothing yet";
         if (hasLeader && progress.Has < progress.Needs) return $"rebuilding: {done}";
+        if (!hasLeader && progress.WasAlone && wasReplaced)
+        {
+            string recover = options.RunsAsEtcd ? "start one of them once with --force-new-cluster" : "run `hive recover` on one of them";
+            return "rebuilding: this queen went back to a time when it was the only one, and waits for the queens that joined later. "
+                + $"Start them. If a majority is gone for good, {recover}, and then let this machine join again";
+        }
         if (!hasLeader && progress.WasAlone)
         {
             return "rebuilding: this was the only queen, and it has lost data. Restore a backup with `hive snapshot restore`, "

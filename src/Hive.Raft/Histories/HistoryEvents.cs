@@ -13,8 +13,4 @@ public sealed record Dismissal(ClusterEpoch? LaterEpoch, bool HasOwnWrites);
 /// <param name="IsOfEarlierEpoch">A recovery or a restore has left it out.</param>
 /// <param name="PartedAt">The time of the last entry that both have. Zero if that is unknown.</param>
 public sealed record RefusedPeer(
-    MemberId Id, Member? Member, string? Origin, PeerStanding Standing, bool IsOfEarlierEpoch, WallTime PartedAt)
-{
-    /// <summary>True if each of the two members has acknowledged writes that the other lacks, or may have.</summary>
-    public bool HasOtherHistory => Standing is PeerStanding.Forked or PeerStanding.Rival or PeerStanding.Outgrows;
-}
+    MemberId Id, Member? Member, string? Origin, PeerStanding Standing, bool IsOfEarlierEpoch, WallTime PartedAt);

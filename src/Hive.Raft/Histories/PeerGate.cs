@@ -19,13 +19,7 @@ internal sealed class PeerGate(RaftCore core)
 
     private readonly SortedDictionary<MemberId, PeerRecord> _peers = [];
     private readonly LogSummarizer _summarizer = new(core);
-    private long _now, _standsBackUntil;
-
-    /// <summary>
-    /// True while a peer shows that this member went back. Its pods would run beside those of the
-    /// leader that the peer can get at any time, so this member must not lead.
-    /// </summary>
-    public bool StandsBack => _now < _standsBackUntil;
+    private long _now;
 
     /// <summary>Once this is set, the member takes no more messages.</summary>
     public Dismissal? Dismissal { get; private set; }
@@ -99,7 +93,6 @@ internal sealed class PeerGate(RaftCore core)
         if (report.WantsAnswer) Send(peer, wantsAnswer: false);
         if (standing == PeerStanding.Replaces) ReplacedAfter = peer.PartedAt;
         if (standing == PeerStanding.Excludes) Dismiss(own, report.Log);
-        if (standing == PeerStanding.Outgrows) StandBack();
 
         RaftMessage? held = peer.Held;
         peer.Held = null;
@@ -111,13 +104,6 @@ internal sealed class PeerGate(RaftCore core)
     {
         Dismissal ??= dismissal;
         core.BecomeFollower(core.Term, MemberId.None);
-    }
-
-    private void StandBack()
-    {
-        if (core.Is(RaftMutant.SoleVoterNeverYields)) return;
-        _standsBackUntil = _now + (LastingTimeouts * Timeout);
-        if (core.Leader == core.Self) core.BecomeFollower(core.Term, MemberId.None);
     }
 
     /// <summary>A member that has lost its data names no epoch, so only an intact one can be known to be earlier.</summary>
@@ -209,12 +195,12 @@ internal sealed class PeerGate(RaftCore core)
     private bool IsWorthReporting(PeerRecord peer)
     {
         if (peer.Refused is not var (first, last)) return false;
-        if (peer.Standing == PeerStanding.Outgrows) return StandsBack;
         bool isStranger = core.Membership.Find(peer.Id) is null;
         if (isStranger && peer.Log?.Epoch < Epoch) return !HasJoinedAgain(peer);
         bool isLasting = HasCalledLately(peer) && last - first >= LastingTimeouts * Timeout;
+        bool hasOwnWrites = peer.Standing is PeerStanding.Forked or PeerStanding.Rival;
         bool leads = peer.Log?.Leader == peer.Id;
-        return isLasting && (isStranger || Describe(peer).HasOtherHistory || leads);
+        return isLasting && (isStranger || hasOwnWrites || leads);
     }
 
     /// <summary>A machine that joins again gets a new id, and keeps its address.</summary>

@@ -18,10 +18,7 @@ public enum PeerStanding : byte
     /// <summary>The histories have parted, and so have the members or the epochs. A leader or the owner must decide.</summary>
     Rival,
 
-    /// <summary>This member went back. The peer's members grew from its own, and can elect a leader without them.</summary>
-    Outgrows,
-
-    /// <summary>The peer leads a history that lacks entries of this member. This member must keep them and start anew.</summary>
+    /// <summary>The peer's history holds, and lacks entries of this member. This member must keep them and start anew.</summary>
     Replaces,
 
     /// <summary>The peer's cluster has gone on without this member.</summary>
@@ -34,7 +31,7 @@ public enum PeerStanding : byte
 /// </summary>
 /// <remarks>
 /// While no member goes back and no epoch begins, committed entries never differ. So the standing is then
-/// only <c>Compatible</c> or <c>Outdated</c>, or <c>Excludes</c> for a removed member.
+/// never <c>Forked</c>, <c>Rival</c> or <c>Replaces</c>, and <c>Excludes</c> only for a removed member.
 /// </remarks>
 internal static class StandingRules
 {
@@ -85,9 +82,10 @@ internal static class StandingRules
         bool wentBack = HaveForked(own, theirs) || lacksOwnChange;
         // An only voter that has not gone back has removed this peer.
         if (!wentBack) return isAlone ? PeerStanding.Outdated : PeerStanding.Compatible;
-        if (!GrewFrom(theirs, own)) return PeerStanding.Rival;
-        if (peerLeads) return PeerStanding.Replaces;
-        return CanElectWithout(theirs.Members, own.Members) ? PeerStanding.Outgrows : PeerStanding.Rival;
+
+        // A peer without a leader may get one at any time. The pods of both leaders would then run together.
+        bool peerCanGoOn = peerLeads || CanElectWithout(theirs.Members, own.Members);
+        return peerCanGoOn && GrewFrom(theirs, own) ? PeerStanding.Replaces : PeerStanding.Rival;
     }
 
     private static bool CanElectWithout(Membership later, Membership earlier) =>

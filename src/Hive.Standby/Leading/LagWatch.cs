@@ -41,8 +41,8 @@ public sealed class LagWatch
     }
 
     /// <summary>
-    /// A drone that has restarted knows no lag, and each new leader would count it from zero. The confirmed
-    /// snapshot bounds it instead. Returns null unless the primary may have later writes.
+    /// Finds the age of the confirmed snapshot, which bounds the lag. A drone that has restarted reports none,
+    /// and each new leader would count from zero. Returns null unless the primary may have later writes.
     /// </summary>
     private long? FindAgeOfCopy(VolumeStanding volume, VolumeGroup group)
     {

@@ -51,6 +51,8 @@ internal static class StandbyChoice
         long confirmed = record.Protected?.Snapshot.Number ?? 0;
         IEnumerable<SnapshotId> unconfirmed = volume.SnapshotsOn(record.Primary)
             .Where(snapshot => snapshot.Epoch == record.Epoch && snapshot.Number > confirmed);
+
+        // The record stays small: it has the names for the first retired standby, and for the last one.
         return [.. (record.MissedByRetired ?? []).Take(Kept).Union(unconfirmed.Take(Kept))];
     }
 }

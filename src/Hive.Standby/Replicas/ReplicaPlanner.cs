@@ -19,7 +19,9 @@ public sealed class ReplicaPlanner(string node, StandbyRecord record)
     public static SnapshotId? FindAhead(SnapshotId newest, IEnumerable<SnapshotId> own, IEnumerable<SnapshotId> theirs)
     {
         SnapshotId[] ofEpoch = [.. theirs.Where(other => other.Epoch == newest.Epoch)];
-        if (ofEpoch is [.., var last] && !own.Contains(last) && own.Any(last.IsRepeatedBy)) return last;
+        SnapshotId? last = ofEpoch.LastOrDefault();
+        bool wasPassed = last is not null && !own.Contains(last) && own.Any(last.IsRepeatedBy);
+        if (wasPassed) return last;
         return ofEpoch.LastOrDefault(other => other.Number > newest.Number || own.Any(other.IsRivalOf));
     }
 

@@ -17,7 +17,7 @@ internal sealed class VerdictChecker(Cluster cluster, SimComparisons comparisons
 
     private IEnumerable<SimMember> Leaders => cluster.Members.Where(member => member.IsLeader);
 
-    public static bool IsRival(RefusedPeer peer) => peer.HasOtherHistory;
+    public static bool IsRival(RefusedPeer peer) => peer.Standing is PeerStanding.Forked or PeerStanding.Rival;
 
     public void Check()
     {

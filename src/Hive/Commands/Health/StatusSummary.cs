@@ -39,7 +39,7 @@ internal static class StatusSummary
         if (queens.Count(Leads) > 1)
         {
             return "A machine may have been restored from a snapshot. "
-                + "Stop all queens, and run `hive recover` on the one whose data you want to keep.";
+                + "Stop all queens, and run `hive recover` on one whose machine was not restored.";
         }
         bool isDown = verdict.Level == QuorumVerdict.Down && queens.Count > 0;
         return isDown ? "If a majority of the queens is gone for good, `hive recover` continues the cluster from one queen." : null;
