@@ -31,6 +31,16 @@ internal sealed class LogClock
         _anchoredAt = _now.Monotonic;
     }
 
+    /// <summary>
+    /// Like <see cref="Anchor"/>, for a new leader. The wall time of its first entry tells two leaders of one
+    /// term apart. Clocks that are behind the log would both repeat its last time, so this adds up to 1 ms.
+    /// </summary>
+    public void BeginTerm(Stamp last, ulong incarnation)
+    {
+        long ticks = _now.Wall.Ticks < last.Wall.Ticks ? 1 + (long)(incarnation % TimeSpan.TicksPerMillisecond) : 0;
+        Anchor(last with { Wall = new WallTime(last.Wall.Ticks + ticks) });
+    }
+
     /// <summary>Makes the stamp for one new entry. Neither clock goes back.</summary>
     public Stamp Next()
     {

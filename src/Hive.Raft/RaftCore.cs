@@ -317,7 +317,7 @@ internal sealed class RaftCore
             $"{Role} {Vote} {DurableHardState}");
         Leader = Self;
         Timer.RestartPeriod();
-        Clock.Anchor(Log.LastStamp);
+        Clock.BeginTerm(Log.LastStamp, Options.Incarnation);
         var leader = new LeaderRole(this, electionTicks);
         Role = leader;
         leader.Begin();
