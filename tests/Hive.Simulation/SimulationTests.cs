@@ -56,6 +56,14 @@ public sealed class PodSimulationTests
         Assert.Null(Run.Execute(new RunOptions(550000672) { Scenario = Scenario.Machines }).Broken);
 
     [Fact]
+    public void Former_standby_keeps_its_image_on_an_old_order() =>
+        Assert.Null(Run.Execute(new RunOptions(580000120) { Scenario = Scenario.Machines }).Broken);
+
+    [Fact]
+    public void Two_leaders_of_one_term_differ_although_their_clocks_are_behind() =>
+        Assert.Null(Run.Execute(new RunOptions(580004202) { Scenario = Scenario.Returns }).Broken);
+
+    [Fact]
     public void Deleted_pod_ends_again_for_queens_that_have_forgotten_its_end() =>
         Assert.Null(Run.Execute(new RunOptions(431001150) { Scenario = Scenario.Pods }).Broken);
 

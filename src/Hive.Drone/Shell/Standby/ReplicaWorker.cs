@@ -18,6 +18,7 @@ internal sealed class ReplicaWorker(string name, ReplicaSite site, IReplicaStore
     private readonly ReplicaTurns _turns = new(site.Clock);
     private readonly Lock _gate = new();
     private volatile ReplicaRound? _lastRound;
+    private int _vouchingOrders;
 
     public Replica Replica { get; } = new(store, site);
 
@@ -30,7 +31,7 @@ internal sealed class ReplicaWorker(string name, ReplicaSite site, IReplicaStore
         lock (_gate)
         {
             ReplicaOrder? known = Order;
-            Order = Newer(offered, known);
+            Order = Newer(DoubtUntilRepeated(offered), known);
             if (Order == known) return;
             if (known is not null) InterruptOutdatedWork(known, Order!);
         }
@@ -94,6 +95,19 @@ internal sealed class ReplicaWorker(string name, ReplicaSite site, IReplicaStore
     }
 
     /// <summary>The size and the standby's address may change without a new record.</summary>
+    /// <summary>
+    /// A former standby removes its image only after several orders in a row have vouched for the new copy.
+    /// A single order may be late, and one from before the end of a pod is old when the node can follow it.
+    /// </summary>
+    private ReplicaOrder DoubtUntilRepeated(ReplicaOrder offered)
+    {
+        const int Needed = 3;
+        bool isRetired = offered.Record.Retired.Contains(site.Node);
+        bool vouches = isRetired && !offered.IsCopyInDoubt && Replica.Report is { IsHeld: false };
+        _vouchingOrders = vouches ? Math.Min(_vouchingOrders + 1, Needed) : 0;
+        return isRetired && _vouchingOrders < Needed ? offered with { IsCopyInDoubt = true } : offered;
+    }
+
     private static ReplicaOrder? Newer(ReplicaOrder offered, ReplicaOrder? known)
     {
         if (ReplicaPlanner.Supersedes(offered.Record, known?.Record)) return offered;
