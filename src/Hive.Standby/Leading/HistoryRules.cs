@@ -165,7 +165,7 @@ internal static class HistoryRules
         if (volume.CurrentPrimaryReport!.Current == confirmed) return false;
 
         long age = group.UnixSeconds - confirmed.UnixSeconds;
-        long counted = group.Now - volume.Watch.ProtectedAt;
+        long counted = group.Now - volume.Watch.CountedFrom;
         return age - counted > StandbyLimits.LateAfterSeconds;
     }
 

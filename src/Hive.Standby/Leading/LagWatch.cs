@@ -9,6 +9,9 @@ public sealed class LagWatch
     /// <summary>The standby has all writes from before this time.</summary>
     internal long ProtectedAt { get; private set; }
 
+    /// <summary>Like <see cref="ProtectedAt"/>, but only by log time and the lag that the primary has reported.</summary>
+    internal long CountedFrom { get; private set; }
+
     /// <summary>The snapshot with which the standby got these writes.</summary>
     internal SnapshotPlace? Protected { get; private set; }
 
@@ -27,11 +30,11 @@ public sealed class LagWatch
         if (_watched != (record.Epoch, record.Standby))
         {
             _watched = (record.Epoch, record.Standby);
-            ProtectedAt = record.LateSince ?? group.Now;
+            CountedFrom = ProtectedAt = record.LateSince ?? group.Now;
             WellAt = HeardAt = group.Now;
         }
         ObservePositions(volume, group);
-        if (volume.CurrentPrimaryReport?.LagSeconds is { } lag) ProtectedAt = group.Now - lag;
+        if (volume.CurrentPrimaryReport?.LagSeconds is { } lag) CountedFrom = ProtectedAt = group.Now - lag;
         else if (FindAgeOfCopy(volume, group) is { } age) ProtectedAt = Math.Min(ProtectedAt, group.Now - age);
         if (volume.ReportOf(record.Standby) is not null) HeardAt = group.Now;
 

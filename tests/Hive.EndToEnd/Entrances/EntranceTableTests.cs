@@ -115,6 +115,9 @@ public sealed class EntranceTableTests : HomeCluster
             """);
         await UntilAsync(_toGuarded[0], Open, Entrance.NoAnswer);
 
+        // A drone asks for the settings only every few seconds.
+        await UntilAsync(FromInternet(Site.Address(2)), "guarded.test", Entrance.NoPod);
+
         // Machine 2 holds the address, so that a pod's call of it leaves its node.
         await Cluster.KubectlAsync("cordon", Drone);
         await Cluster.UntilAsync(() => HoldersOf(Shared) is [2], "machine 2 holds the address");

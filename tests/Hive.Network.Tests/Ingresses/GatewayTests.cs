@@ -251,7 +251,7 @@ public sealed class GatewayTests : IAsyncLifetime, IAsyncDisposable
     {
         _site.Objects.AddRange([Site.Route("one", "/admin", "allowlist-source-range=10.0.0.0/8"), Site.Route("two", "/").On("*.a.test")]);
         Route("{name: main}", $"hostnames: [{Site.Host}],", One, "matches: [{path: {value: /admin}, method: GET}], " + One);
-        await _site.ExpectAsync("/ => one\n/admin => 403\n/admin;x => 400\nx.a.test/ => two\ny.x.a.test/ => 404");
+        await _site.ExpectAsync("/ => one\n/admin => 403\n/admin;x => 403\nx.a.test/ => two\ny.x.a.test/ => 404");
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text;
 using Hive.Installation.Upgrading;
 using Hive.Objects;
+using Hive.TestKit;
 using Hive.Upgrades;
 using Xunit;
 
@@ -27,19 +28,18 @@ public sealed class HostCheckTests
     [InlineData(200, false)]
     public async Task Protected_host_passes_its_check_only_while_it_refuses_the_caller(int status, bool passes)
     {
-        using var proxy = new TcpListener(IPAddress.Loopback, 0);
-        proxy.Start();
+        await using var proxy = MockServer.Tcp();
         var ingress = new Ingress
         {
             Metadata = new() { Annotations = StringMap.Of(("nginx.ingress.kubernetes.io/whitelist-source-range", "10.0.0.0/24")) },
             Spec = new() { DefaultBackend = new() },
         };
-        var checks = new HostChecks(IPAddress.Loopback, new(((IPEndPoint)proxy.LocalEndpoint).Port, 0), new ServiceChecks([], []));
+        var checks = new HostChecks(IPAddress.Loopback, new(proxy.Port, 0), new ServiceChecks([], []));
         ServingCheck check = Assert.Single(checks.Of(ingress), one => one.Id.Kind == "http" + HostChecks.Protection);
 
         Task<CheckResult> visit = check.RunAsync(CancellationToken.None);
-        using TcpClient caller = await proxy.AcceptTcpClientAsync();
-        await caller.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {status} Answer\r\nContent-Length: 0\r\n\r\n"));
+        Socket caller = await proxy.NextAsync();
+        await caller.SendAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {status} Answer\r\nContent-Length: 0\r\n\r\n"));
 
         Assert.Equal(passes, await visit == CheckResult.Passed);
     }
