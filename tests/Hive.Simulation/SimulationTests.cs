@@ -64,6 +64,10 @@ public sealed class PodSimulationTests
         Assert.Null(Run.Execute(new RunOptions(580004202) { Scenario = Scenario.Returns }).Broken);
 
     [Fact]
+    public void Fork_is_not_sent_to_a_former_primary_as_an_undo_point() =>
+        Assert.Null(Run.Execute(new RunOptions(600000776) { Scenario = Scenario.Machines }).Broken);
+
+    [Fact]
     public void Deleted_pod_ends_again_for_queens_that_have_forgotten_its_end() =>
         Assert.Null(Run.Execute(new RunOptions(431001150) { Scenario = Scenario.Pods }).Broken);
 

@@ -71,7 +71,11 @@ internal sealed class ReplicaSender(StandbyRecord first, IReplicaStore store, Re
         ReplicaOrder order, ReplicaReport own, SnapshotId[] marked, CancellationToken cancellation)
     {
         if (order.Peer is not { } peer) return;
-        SnapshotId[] points = [.. own.Snapshots.Where(snapshot => marked.Any(snapshot.SharesMomentWith)).Reverse()];
+        var history = new VolumeHistory(order.Record);
+
+        // No user can return to a fork. A former primary would take it for a part of its kept files, and delete it.
+        bool IsGoal(SnapshotId one) => marked.Any(one.SharesMomentWith) && history.WasPresentData(one, own.LabelOf(one));
+        SnapshotId[] points = [.. own.Snapshots.Where(IsGoal).Reverse()];
         _attempts = points.ToDictionary(point => point, point => _attempts.GetValueOrDefault(point, UndoPointAttempts));
 
         long began = site.Clock.GetTimestamp();
