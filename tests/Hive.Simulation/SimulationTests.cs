@@ -68,6 +68,10 @@ public sealed class PodSimulationTests
         Assert.Null(Run.Execute(new RunOptions(600000776) { Scenario = Scenario.Machines }).Broken);
 
     [Fact]
+    public void Write_that_a_rebuild_has_copied_from_a_given_up_leader_stays_on_that_leader() =>
+        Assert.Null(Run.Execute(new RunOptions(620000278) { Scenario = Scenario.Machines }).Broken);
+
+    [Fact]
     public void Deleted_pod_ends_again_for_queens_that_have_forgotten_its_end() =>
         Assert.Null(Run.Execute(new RunOptions(431001150) { Scenario = Scenario.Pods }).Broken);
 

@@ -12,12 +12,16 @@ namespace Hive.Simulation.Returns;
 
 /// <summary>
 /// Hive never deletes a write that a machine has applied. The write is in the machine's state, or in a
-/// folder that Hive reports. Only the owner's restore of that machine takes it away.
+/// folder that Hive reports. Only the owner's restore of that machine takes it away. A write that a machine
+/// has only copied during a rebuild may go, if another machine still has it.
 /// </summary>
 internal sealed class KeptWritesChecker
 {
     private readonly Dictionary<SimMember, List<(LogIndex Index, byte[] Key)>> _recent = [];
     private readonly Dictionary<SimMember, List<byte[]>> _settled = [];
+
+    /// <summary>The writes that a machine has applied as a full member. It has only copied the others during a rebuild.</summary>
+    private readonly Dictionary<SimMember, List<byte[]>> _served = [];
 
     public void Applied(SimMember member, Entry entry, ReadOnlyMemory<byte> command)
     {
@@ -25,6 +29,7 @@ internal sealed class KeptWritesChecker
         if (decoded is MutateCommand { Operation: PutOperation put } && Writers.IsOwnKey(put.Key.Span))
         {
             ListOf(_recent, member).Add((entry.Index, put.Key.ToArray()));
+            if (member.Core!.Raft.IsWhole) ListOf(_served, member).Add(put.Key.ToArray());
         }
         if (decoded is not BatchCommand batch) return;
         foreach (ReadOnlyMemory<byte> inner in batch.Commands) Applied(member, entry, inner);
@@ -46,6 +51,7 @@ internal sealed class KeptWritesChecker
     {
         _recent.Remove(member);
         _settled.Remove(member);
+        _served.Remove(member);
     }
 
     public void Check(IEnumerable<SimMember> machines)
@@ -55,7 +61,11 @@ internal sealed class KeptWritesChecker
             byte[][] keys = [.. ListOf(_settled, machine), .. ListOf(_recent, machine).Select(write => write.Key)];
             if (keys.Length == 0) continue;
             StoreSnapshot[] copies = [.. CopiesOn(machine).OfType<StoreSnapshot>()];
-            byte[]? lost = keys.FirstOrDefault(key => copies.All(copy => copy.Get(key) is null));
+            bool IsCopyOfKeptWrite(byte[] key) =>
+                !ListOf(_served, machine).Any(served => served.AsSpan().SequenceEqual(key))
+                && machines.SelectMany(CopiesOn).Any(copy => copy?.Get(key) is not null);
+
+            byte[]? lost = keys.FirstOrDefault(key => copies.All(copy => copy.Get(key) is null) && !IsCopyOfKeptWrite(key));
             Violation.Unless(lost is null, "applied-write-is-kept", () => $"member {machine.Id} has lost {Encoding.UTF8.GetString(lost!)}");
         }
     }
