@@ -149,8 +149,8 @@ public sealed class IngressTable
             {
                 if (hasIngressRules && !route.IsDefault) continue;
                 if (!(budget?.Matches(route, path) ?? route.Matches(path))) continue;
-                bool isAdmitted = route.Gateway is not { } entry || (request is not null && entry.Admits(host, request, usesTlsListeners));
-                if (isAdmitted) return LooseGuards.Length == 0 ? route : FindGuard(host, path, route) ?? route;
+                if (route.Gateway is { } entry && (request is null || !entry.Admits(host, request, usesTlsListeners))) continue;
+                return LooseGuards.Length == 0 ? route : FindGuard(host, path, route) ?? route;
             }
             hasIngressRules |= routes.Any(route => !route.IsDefault && route.Gateway is null);
         }
@@ -226,7 +226,8 @@ public sealed class IngressTable
                 Regex? pattern = parsed.PatternOf(path, !parsed.IsClosed && patternHosts.Contains(host));
                 bool isExact = pattern is null && path.PathType == PathType.Exact;
                 string text = PathPattern.BytesOf(isExact || pattern is not null ? path.Path : path.Path.TrimEnd('/'));
-                bool isLoose = pattern is null && path.PathType is not (PathType.Exact or PathType.Prefix) && !path.Path.EndsWith('/');
+                bool hasStrictType = path.PathType is PathType.Exact or PathType.Prefix;
+                bool isLoose = pattern is null && !hasStrictType && !path.Path.EndsWith('/');
                 yield return Route(host, path.Backend) with
                 {
                     Path = text,
