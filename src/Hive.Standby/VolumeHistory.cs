@@ -190,9 +190,18 @@ public sealed class VolumeHistory
         return [.. found];
     }
 
-    /// <summary>True if a later epoch has begun with the writes of a snapshot.</summary>
-    private bool WasHandedOver(SnapshotPlace place) =>
-        _branches.Any(branch => branch.Epoch > place.Snapshot.Epoch && branch.Base is { } start && Contains(start, place));
+    /// <summary>
+    /// True if a later epoch may have begun with the writes of a snapshot. Within one epoch the numbers
+    /// decide, because the record may have forgotten the mounts between the two snapshots.
+    /// </summary>
+    private bool WasHandedOver(SnapshotPlace place)
+    {
+        SnapshotId snapshot = place.Snapshot;
+        bool IsLaterInEpoch(SnapshotPlace start) => start.Snapshot.Epoch == snapshot.Epoch && start.Snapshot.Number >= snapshot.Number;
+
+        IEnumerable<SnapshotPlace?> starts = _branches.Where(branch => branch.Epoch > snapshot.Epoch).Select(branch => branch.Base);
+        return starts.OfType<SnapshotPlace>().Any(start => IsLaterInEpoch(start) || Contains(start, place));
+    }
 
     private bool IsUndone(SnapshotPlace place) => _branches.Any(branch => branch.Undone is { } undone && Contains(undone, place));
 

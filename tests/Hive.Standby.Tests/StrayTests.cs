@@ -64,6 +64,16 @@ public sealed class StrayTests
     }
 
     [Fact]
+    public void Own_snapshot_stays_if_the_record_has_forgotten_the_mount_that_was_handed_over()
+    {
+        StandbyRecord moved = PromotedFrom(new SnapshotPlace(At(9), Forgotten));
+        var back = new VolumeBranch(30, 30, "b", new SnapshotPlace(At(4), Listed));
+        var history = new VolumeHistory(moved with { Epoch = 30, Primary = "b", Base = At(4), Branches = [.. moved.Branches, back] });
+
+        Assert.True(history.IsStray("a", At(6), Listed));
+    }
+
+    [Fact]
     public void Snapshot_beyond_the_recorded_base_stays_on_the_node_that_took_over()
     {
         StandbyRecord promoted = PromotedFrom(new SnapshotPlace(At(5), Listed));
