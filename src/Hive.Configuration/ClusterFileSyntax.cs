@@ -44,6 +44,10 @@ internal sealed partial class ClusterFileSyntax
             throw new UsageException(At(_lines[spoiled],
                 $"{UserText.WrongEncoding}. If an earlier release has made a folder \"{spoiled}\", rename that too"));
         }
+        if (_lines.Keys.FirstOrDefault(value => value.Contains('\0')) is { } withZero)
+        {
+            throw new UsageException(At(_lines[withZero], "a text has a zero byte; remove it"));
+        }
     }
 
     /// <summary>Mistakes that earlier releases have passed over, each with its place.</summary>

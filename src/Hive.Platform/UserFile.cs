@@ -54,6 +54,7 @@ public static class UserFile
     /// <summary>Opens a file of any size, such as an archive.</summary>
     public static FileStream Open(string path)
     {
+        if (path.Contains('\0')) throw new UserFileException(path.Replace('\0', '?'), "its name has a zero byte");
         try
         {
             return SystemFile.Open(path);

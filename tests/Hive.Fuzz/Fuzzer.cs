@@ -40,6 +40,16 @@ public sealed class Fuzzer(Parser parser, int seed)
         return null;
     }
 
+    /// <summary>Runs this number of cases, or until the first error. The result does not depend on the machine's speed.</summary>
+    public Finding? Run(long cases)
+    {
+        while (Cases < cases)
+        {
+            if (RunCase(Cases++) is { } finding) return finding;
+        }
+        return null;
+    }
+
     public Finding? RunCase(long number)
     {
         Starting(number);

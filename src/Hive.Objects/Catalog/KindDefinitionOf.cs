@@ -116,9 +116,13 @@ public abstract class KindDefinition<T> : KindDefinition where T : HiveObject, n
 
     public sealed override HiveObject WithDefaults(HiveObject item) => Default((T)Schema.WithDefaults(item));
 
+    /// <summary>A body may have an empty version or kind. Those of its URL count then.</summary>
+    private HiveObject WithType(HiveObject item) =>
+        item.ApiVersion.Length > 0 && item.Kind.Length > 0 ? item : item with { ApiVersion = ApiVersion, Kind = Kind };
+
     public sealed override HiveObject PrepareForCreate(HiveObject submitted)
     {
-        var item = Initial(DropDisabled((T)WithDefaults(submitted), null));
+        var item = Initial(DropDisabled((T)WithDefaults(WithType(submitted)), null));
         return item with
         {
             Metadata = item.Metadata with
@@ -135,7 +139,7 @@ public abstract class KindDefinition<T> : KindDefinition where T : HiveObject, n
 
     public sealed override HiveObject PrepareForUpdate(HiveObject submitted, HiveObject current)
     {
-        var item = (T)WithDefaults(submitted);
+        var item = (T)WithDefaults(WithType(submitted));
         if (FindSubResource("status") is not null) item = (T)WithStatus(item, current);
         item = KeepWhenEmpty(DropDisabled(item, (T)current), (T)current);
         // An earlier version of Hive may have stored the object without a default of this one. To get it is no change.

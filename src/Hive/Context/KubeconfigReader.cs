@@ -64,6 +64,14 @@ internal sealed class KubeconfigReader(IEnumerable<string> files)
         return (new(profile, cluster.File, server.AbsolutePath.TrimEnd('/')) { NeedsLogin = needsLogin }, cluster.Fields, user.Fields);
     }
 
+    /// <summary>Returns the full form of a path that stands in a kubeconfig.</summary>
+    /// <exception cref="UsageException">No file can have this path.</exception>
+    public static string Resolve(string path, string kubeconfig)
+    {
+        if (path.Contains('\0')) throw new UsageException($"{kubeconfig}: a path has a zero byte; remove it");
+        return Path.GetFullPath(path, Path.GetDirectoryName(Path.GetFullPath(kubeconfig))!);
+    }
+
     private static JsonObject Parse(string file)
     {
         YamlDocuments read = YamlReader.Read(UserFile.Read(file), Bounds, most: 1);
@@ -79,8 +87,7 @@ internal sealed class KubeconfigReader(IEnumerable<string> files)
         Uri.TryCreate(Text(cluster.Fields, "server"), UriKind.Absolute, out Uri? server)
             && server.Scheme is "https" or "http" ? server : null;
 
-    private static string? PathOf(Entry entry, string name) =>
-        Text(entry.Fields, name) is { } path ? Path.GetFullPath(path, Path.GetDirectoryName(Path.GetFullPath(entry.File))!) : null;
+    private static string? PathOf(Entry entry, string name) => Text(entry.Fields, name) is { } path ? Resolve(path, entry.File) : null;
 
     private static string? Decode(Entry entry, string name)
     {

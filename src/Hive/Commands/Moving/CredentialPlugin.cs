@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Configuration;
+using Hive.Context;
 using Hive.Platform.Programs;
 using Hive.Primitives;
 using Hive.Transfer.Copying;
@@ -23,7 +24,7 @@ internal static class CredentialPlugin
     {
         string command = $"{plugin["command"]}";
         if (command.Length == 0) throw new UsageException($"{kubeconfig}: exec needs a command");
-        if (command.Contains('/')) command = Path.GetFullPath(command, Path.GetDirectoryName(Path.GetFullPath(kubeconfig))!);
+        if (command.Contains('/')) command = KubeconfigReader.Resolve(command, kubeconfig);
         bool isInteractive = !Console.IsInputRedirected && $"{plugin["interactiveMode"]}" != "Never";
         var start = new ProcessStartInfo(command, (plugin["args"] as JsonArray ?? []).Select(word => $"{word}"))
         {
