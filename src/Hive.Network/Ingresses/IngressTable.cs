@@ -52,7 +52,9 @@ public sealed class IngressTable
 
     private HashSet<string> PatternHosts => field ??= [.. Routes.Where(route => route.Pattern is not null).Select(route => route.Host)];
 
-    private IngressRoute[] LooseGuards => field ??= [.. Routes.Where(route => route.GuardsLongerNames)];
+    /// <summary>By namespace and Service, so that one namespace's routes cost the requests of others nothing.</summary>
+    private ILookup<(string, string), IngressRoute> LooseGuards =>
+        field ??= Routes.Where(route => route.GuardsLongerNames).ToLookup(route => (route.Namespace, route.Service));
 
     private bool HasListeners { get; init; }
 
@@ -150,7 +152,7 @@ public sealed class IngressTable
                 if (hasIngressRules && !route.IsDefault) continue;
                 if (!(budget?.Matches(route, path) ?? route.Matches(path))) continue;
                 if (route.Gateway is { } entry && (request is null || !entry.Admits(host, request, usesTlsListeners))) continue;
-                return LooseGuards.Length == 0 ? route : FindGuard(host, path, route) ?? route;
+                return LooseGuards.Count == 0 ? route : FindGuard(host, path, route) ?? route;
             }
             hasIngressRules |= routes.Any(route => !route.IsDefault && route.Gateway is null);
         }
@@ -169,12 +171,11 @@ public sealed class IngressTable
     private IngressRoute? FindGuard(string host, string path, IngressRoute found)
     {
         bool Protects(IngressRoute guard) =>
-            (guard.Namespace, guard.Service) == (found.Namespace, found.Service)
-            && guard.Path.Length > found.Path.Length
+            guard.Path.Length > found.Path.Length
             && path.StartsWith(guard.Path, StringComparison.Ordinal)
             && (guard.Host == found.Host || guard.Host == host);
 
-        return LooseGuards.Where(Protects).MaxBy(guard => guard.Path.Length);
+        return LooseGuards[(found.Namespace, found.Service)].Where(Protects).MaxBy(guard => guard.Path.Length);
     }
 
     private bool HasTlsListener(string host) => GatewayHosts.Over(host)
