@@ -28,6 +28,7 @@ public sealed class AdmissionChain(
         new PodTolerations(),
         new RuntimeClasses(),
         new DefaultIngressClass(),
+        new IngressBinding(),
         new ClaimClasses(),
         new StandbyClaims(),
         new PodPriority(),

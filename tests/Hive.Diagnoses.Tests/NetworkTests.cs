@@ -277,8 +277,7 @@ public sealed class NetworkTests
     public void Plan_says_that_a_policy_closes_all_nodes_if_policies_bind_the_Ingress()
     {
         World before = new NetworkTests()._world;
-        _world.Settings = before.Settings = before.Settings.With(SettingTable.PoliciesBindIngress, "true");
-        Admit("podSelector: {}");
+        _world.Put("{kind: NetworkPolicy, metadata: {name: p, annotations: {hive.io/binds-ingress: 'true'}}, spec: {podSelector: {}}}");
         Assert.Equal("would not be reached by the Ingress of any node", CausedSince(before).Summary);
     }
 

@@ -11,8 +11,8 @@ internal static class EntranceRule
     private const string AdmitIngress = $"Admit Hive's Ingress: add a peer with the namespace {IngressPeer.Namespace} "
         + $"and the pod label {IngressPeer.Label}={IngressPeer.Name}.";
 
-    private const string AdmitOrClose = AdmitIngress + " If the policy is meant to close the route, "
-        + "`hive config set policiesBindIngress true` stops the Ingress on the pods' own nodes too, for all policies.";
+    private const string AdmitOrClose = AdmitIngress + " To close the route on the pods' own nodes too, "
+        + $"give each of these policies the annotation {IngressPeer.BindingAnnotation}=true. Its next change does that too.";
 
     public static IEnumerable<Trouble> Examine(NamespaceView space)
     {
@@ -62,7 +62,8 @@ internal static class EntranceRule
     private static Trouble? OfIngress(NamespaceView space, Service service, Pod[] pods, Entrance open, int number)
     {
         if (open.NamesIngress) return null;
-        if (space.Cluster.AllSettings.Get(SettingTable.PoliciesBindIngress)) return OfBoundIngress(space, service, pods[0], open, number);
+        bool isBound = PolicyText.Selecting(space, pods[0], isIngress: true).All(IngressPeer.IsBoundBy);
+        if (isBound) return OfBoundIngress(space, service, pods[0], open, number);
         if (!StopsAnyNode(space, pods, open, open.AdmitsIngressOf)) return null;
         string only = OwnNodes(pods);
         string verdict = $"does not admit Hive's Ingress on port {number}, which gets in only from {only}";

@@ -254,8 +254,6 @@ internal sealed class PolicyEnforcer : IDisposable
         IEnumerable<IPAddress> proxies = _pods.Nodes.Select(node => IngressPeer.AddressIn(node.Pods));
         IEnumerable<IPAddress> others = _pods.Nodes.Select(node => node.Address).Where(address => !address.Equals(_options.Address));
         NftContents contents = PolicyRuleset.Write(policies, addresses, dns, family, proxies, others.Concat(PrivateAddresses()));
-        if (!_options.Settings().Get(SettingTable.PoliciesBindIngress)) return contents;
-
         IPAddress[] sources = [.. nodes.Where(node => node.Node == _options.Node).SelectMany(ProxySourcesOf)];
         PolicyRuleset.RestrictOwnProxy(contents, policies, addresses, sources);
         return contents;

@@ -148,7 +148,7 @@ public static class PolicyRuleset
         string[] PortsOf(PolicyRules rules) => [.. rules.Allowed.Where(Admits).SelectMany(allowed => WritePorts(allowed.Ports))];
 
         Dictionary<string, string[]> ports = policies.Rules.ToDictionary(rules => rules.Id, PortsOf);
-        foreach (PodPolicies pod in policies.Pods)
+        foreach (PodPolicies pod in policies.Pods.Where(pod => pod.BindsOwnProxy))
         {
             if (pod.Ingress is not { } selected || !addresses.TryGetValue(new PodUid(pod.Uid), out IPAddress? address)) continue;
             string chain = $"{OwnProxy}/{NftFamily.InName(address)}";

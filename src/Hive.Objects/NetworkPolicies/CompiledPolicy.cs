@@ -15,6 +15,7 @@ internal sealed class CompiledPolicy
         Owner = new RuleOwner(nameof(NetworkPolicy), Namespace, Name, policy.Metadata.Uid);
         _pods = Compile(policy.Spec.PodSelector);
         ForIngress = policy.Spec.PolicyTypes.Contains(PolicyType.Ingress);
+        BindsIngress = IngressPeer.IsBoundBy(policy);
         ForEgress = policy.Spec.PolicyTypes.Contains(PolicyType.Egress);
         Ingress = [.. policy.Spec.Ingress.Select(rule => new CompiledRule(rule.From, rule.Ports))];
         Egress = [.. policy.Spec.Egress.Select(rule => new CompiledRule(rule.To, rule.Ports))];
@@ -27,6 +28,9 @@ internal sealed class CompiledPolicy
     public RuleOwner Owner { get; }
 
     public bool ForIngress { get; }
+
+    /// <inheritdoc cref="IngressPeer.BindingAnnotation"/>
+    public bool BindsIngress { get; }
 
     public bool ForEgress { get; }
 

@@ -8,6 +8,10 @@ public static class IngressPeer
 {
     public const string Namespace = "kube-system", NamespaceLabel = "kubernetes.io/metadata.name";
     public const string Label = "app.kubernetes.io/name", Name = "hive-ingress";
+
+    /// <summary>With <c>true</c>, a policy also judges the Ingress of its pod's own node.</summary>
+    public const string BindingAnnotation = "hive.io/binds-ingress";
+
     private const string Instance = "app.kubernetes.io/instance", Nginx = "ingress-nginx", Traefik = "traefik";
     private static readonly StringMap Own = StringMap.Of((Label, Name)), NoLabels = StringMap.Of();
 
@@ -21,6 +25,9 @@ public static class IngressPeer
 
     /// <summary>The namespaces whose labels decide whether a peer names the Ingress.</summary>
     public static IEnumerable<string> Namespaces => Others.Select(other => other.Namespace);
+
+    /// <inheritdoc cref="BindingAnnotation"/>
+    public static bool IsBoundBy(NetworkPolicy policy) => policy.Metadata.Annotations.Get(BindingAnnotation) == "true";
 
     /// <summary>The source address of a node's Ingress: the one after the last address that its pods can get.</summary>
     public static IPAddress AddressIn(IPNetwork pods)

@@ -8,6 +8,9 @@ internal sealed class NodePlan
     /// <summary>The ids of rules, by the UID of the pod.</summary>
     private readonly Dictionary<string, List<string>> _ingress = [], _egress = [];
 
+    /// <summary>The UIDs of pods with a policy that lets the proxy of their own node in.</summary>
+    private readonly HashSet<string> _openToOwnProxy = [];
+
     public SortedDictionary<string, PolicyRules> Rules { get; } = new(StringComparer.Ordinal);
 
     public SortedDictionary<string, PeerGroup> Groups { get; } = new(StringComparer.Ordinal);
@@ -23,16 +26,18 @@ internal sealed class NodePlan
     }
 
     /// <param name="rules">Null restricts the pod, and allows nothing further.</param>
-    public void RestrictIngress(Pod pod, string? rules) => Restrict(_ingress, pod, rules);
+    public void RestrictIngress(Pod pod, CompiledPolicy policy, string? rules)
+    {
+        Restrict(_ingress, pod, rules);
+        if (!policy.BindsIngress) _openToOwnProxy.Add(UidOnNode(pod));
+    }
 
     /// <inheritdoc cref="RestrictIngress"/>
     public void RestrictEgress(Pod pod, string? rules) => Restrict(_egress, pod, rules);
 
     public NodePolicies Finish()
     {
-        IEnumerable<PodPolicies> pods = _ingress.Keys.Union(_egress.Keys)
-            .Order(StringComparer.Ordinal)
-            .Select(uid => new PodPolicies(uid, RulesOf(_ingress, uid), RulesOf(_egress, uid)));
+        IEnumerable<PodPolicies> pods = _ingress.Keys.Union(_egress.Keys).Order(StringComparer.Ordinal).Select(PoliciesOf);
         HashSet<string> used = [.. Rules.Values.SelectMany(rules => rules.Allowed).SelectMany(allowed => allowed.Groups)];
         return new NodePolicies([.. pods], [.. Rules.Values], [.. Groups.Values.Where(group => used.Contains(group.Id))])
         {
@@ -40,15 +45,25 @@ internal sealed class NodePlan
         };
     }
 
+    private PodPolicies PoliciesOf(string uid) => new(uid, RulesOf(_ingress, uid), RulesOf(_egress, uid))
+    {
+        BindsOwnProxy = _ingress.ContainsKey(uid) && !_openToOwnProxy.Contains(uid),
+    };
+
     private static ImmutableArray<string>? RulesOf(Dictionary<string, List<string>> direction, string uid) =>
         direction.GetValueOrDefault(uid)?.ToImmutableArray();
 
     private static void Restrict(Dictionary<string, List<string>> direction, Pod pod, string? rules)
     {
-        // Any user can write the annotation. It must not lead a policy to a pod that has a UID from the queens.
-        string? mirrored = pod.Metadata.Annotations.Get(MirrorPod.Annotation);
-        string uid = mirrored is null || Guid.TryParseExact(mirrored, "D", out _) ? pod.Metadata.Uid : mirrored;
+        string uid = UidOnNode(pod);
         direction.TryAdd(uid, []);
         if (rules is not null) direction[uid].Add(rules);
+    }
+
+    private static string UidOnNode(Pod pod)
+    {
+        // Any user can write the annotation. It must not lead a policy to a pod that has a UID from the queens.
+        string? mirrored = pod.Metadata.Annotations.Get(MirrorPod.Annotation);
+        return mirrored is null || Guid.TryParseExact(mirrored, "D", out _) ? pod.Metadata.Uid : mirrored;
     }
 }

@@ -28,7 +28,11 @@ public sealed record NodePolicies(ImmutableArray<PodPolicies> Pods, ImmutableArr
 /// </summary>
 /// <param name="Uid">The UID by which the node knows the pod. For a static pod this is not the UID
 /// of its mirror pod.</param>
-public sealed record PodPolicies(string Uid, ImmutableArray<string>? Ingress, ImmutableArray<string>? Egress);
+public sealed record PodPolicies(string Uid, ImmutableArray<string>? Ingress, ImmutableArray<string>? Egress)
+{
+    /// <summary>True if <see cref="Ingress"/> also judges the proxy of the pod's own node. An older drone ignores this.</summary>
+    public bool BindsOwnProxy { get; init; }
+}
 
 /// <summary>The connections that one policy allows in one direction.</summary>
 /// <param name="Id">Unique in the cluster, and valid as a name in nftables.</param>

@@ -104,7 +104,7 @@ public sealed class PolicyPlanner
     private void Restrict(Pod pod, CompiledPolicy policy, NodePlan plan)
     {
         bool fits = plan.Shares.TrySpend(policy, 1);
-        if (policy.ForIngress) plan.RestrictIngress(pod, fits ? Ingress(policy, pod, plan) : null);
+        if (policy.ForIngress) plan.RestrictIngress(pod, policy, fits ? Ingress(policy, pod, plan) : null);
         if (policy.ForEgress) plan.RestrictEgress(pod, fits ? Egress(policy, plan) : null);
     }
 

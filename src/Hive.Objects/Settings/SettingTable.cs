@@ -112,11 +112,6 @@ public static class SettingTable
         entry => AddressText.AddressOrRange(entry)?.ToString())
     { IsForDrones = true };
 
-    public static readonly Setting<bool> PoliciesBindIngress = new("policiesBindIngress", "false", "true or false",
-        "Whether the network policy of a pod also stops the Ingress of the pod's own node, as it stops those of other nodes. "
-        + "Drones of version 0.3.0 ignore it.", TryFlag)
-    { IsForDrones = true };
-
     public static readonly Setting<long> KeepDeletedVolumes = Seconds("keepDeletedVolumes", "7d", "0s", "3650d",
         "How long the data of a deleted volume of the class local can be brought back. Then it is removed. "
         + "Applies also to volumes that are already deleted.");
@@ -177,7 +172,7 @@ public static class SettingTable
     [
         NodeTimeout, StandInAfter, EvictAfter, ColdStartGrace, FenceStatefulSets, NodePortRange, MaxPods, ReservedMemory, RegistryMirrors,
         CertificateNames, ClusterDomain, FormerDomains, DnsForwarders, DnsRecords, TrustedProxies, EncryptPodNetwork,
-        KeepDeletedVolumes, PodPidsLimit, ControllerAccounts, SingleWriter, LoadBalancers, IngressAddress, PoliciesBindIngress,
+        KeepDeletedVolumes, PodPidsLimit, ControllerAccounts, SingleWriter, LoadBalancers, IngressAddress,
         SnapshotQueens, SnapshotEvery, SnapshotsKept, BackupRepository, BackupEvery, BackupsKept,
         BackupAt, BackupsKeptDaily, BackupsKeptWeekly, BackupsKeptMonthly,
         BackupNamespaceTime, BackupVerifyEvery, BackupVerifyFolder,

@@ -98,7 +98,6 @@ public sealed class EntranceTableTests : HomeCluster
         await AttemptToTakeHostAsync("shop", "shop.test");
         await AttemptToTakeReservedHostAsync();
         await AddBalancersAsync();
-        await SetAsync("policiesBindIngress", "true");
         await Cluster.ApplyAsync(IngressOf("guarded", "proxy-connect-timeout: '1'")
             .Replace("name: web", "name: guarded", StringComparison.Ordinal)
             .Replace("number: 80", $"number: {GuardedPort}", StringComparison.Ordinal));
@@ -114,8 +113,6 @@ public sealed class EntranceTableTests : HomeCluster
             spec: {podSelector: {matchLabels: {app: guarded}}, policyTypes: [Ingress]}
             """);
         await UntilAsync(_toGuarded[0], Open, Entrance.NoAnswer);
-
-        // A drone asks for the settings only every few seconds.
         await UntilAsync(FromInternet(Site.Address(2)), "guarded.test", Entrance.NoPod);
 
         // Machine 2 holds the address, so that a pod's call of it leaves its node.
