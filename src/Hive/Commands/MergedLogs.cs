@@ -6,6 +6,7 @@ using Hive.Context;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 using Hive.Terminal;
+using Hive.Transfer.Reading;
 
 namespace Hive.Commands;
 

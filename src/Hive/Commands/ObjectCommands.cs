@@ -6,6 +6,7 @@ using Hive.Commands.Applying;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Primitives;
+using Hive.Transfer.Reading;
 
 namespace Hive.Commands;
 

@@ -7,6 +7,8 @@ using Hive.Commands.Waiting;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Terminal;
+using Hive.Transfer.Reading;
+using Hive.Transfer.Verdicts;
 
 namespace Hive.Commands;
 

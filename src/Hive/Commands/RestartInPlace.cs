@@ -5,6 +5,7 @@ using Hive.Commands.Waiting;
 using Hive.Compose;
 using Hive.Context;
 using Hive.Objects;
+using Hive.Transfer.Reading;
 
 namespace Hive.Commands;
 

@@ -8,6 +8,8 @@ using Hive.Context;
 using Hive.Diagnoses;
 using Hive.Objects;
 using Hive.Terminal;
+using Hive.Transfer.Reading;
+using Hive.Transfer.Verdicts;
 
 namespace Hive.Commands;
 

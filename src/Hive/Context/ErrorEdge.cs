@@ -4,6 +4,7 @@ using Hive.Configuration;
 using Hive.Platform;
 using Hive.Terminal;
 using Hive.Transfer;
+using Hive.Transfer.Reading;
 using Hive.Transfer.Volumes;
 
 namespace Hive.Context;

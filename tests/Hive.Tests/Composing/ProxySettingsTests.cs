@@ -1,4 +1,4 @@
-using Hive.Commands.Waiting;
+using Hive.Transfer.Verdicts;
 using Xunit;
 
 namespace Hive.Tests.Composing;

@@ -1,5 +1,5 @@
-using Hive.Commands.Waiting;
 using Hive.Objects;
+using Hive.Transfer.Verdicts;
 using Xunit;
 
 namespace Hive.Tests.Daily;
@@ -24,7 +24,7 @@ public sealed class WaitVerdictTests
     [InlineData("U0 U0 U0 U0 U0 U0 U0 U0", false)]
     public void The_wait_ends_at_the_last_look(string looks, bool succeeds)
     {
-        var verdict = new WaitVerdict(new(IsWanted: true, TimeSpan.FromSeconds(70), TimeSpan.FromSeconds(12)));
+        var verdict = new WaitVerdict(TimeSpan.FromSeconds(70), TimeSpan.FromSeconds(12));
 
         foreach ((int index, string look) in looks.Split(' ').Index())
         {

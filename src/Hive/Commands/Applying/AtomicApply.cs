@@ -1,8 +1,8 @@
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
-using Hive.Commands.Waiting;
 using Hive.Context;
 using Hive.Objects.Yaml;
+using Hive.Transfer.Verdicts;
 
 namespace Hive.Commands.Applying;
 

@@ -2,10 +2,10 @@ using System.IO.Pipelines;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Compose;
-using Hive.Context;
 using Hive.Objects;
 using Hive.Objects.Yaml;
 using Hive.Platform;
+using Hive.Transfer.Reading;
 using Hive.Transfer.Volumes;
 
 namespace Hive.Commands.Applying;

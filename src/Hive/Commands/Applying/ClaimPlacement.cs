@@ -1,7 +1,7 @@
 using Hive.Client.Kubernetes;
 using Hive.Compose;
-using Hive.Context;
 using Hive.Objects;
+using Hive.Transfer.Reading;
 using Hive.Transfer.Volumes;
 
 namespace Hive.Commands.Applying;

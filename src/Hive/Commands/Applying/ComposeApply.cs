@@ -3,6 +3,7 @@ using Hive.Compose;
 using Hive.Context;
 using Hive.Objects;
 using Hive.Objects.Yaml;
+using Hive.Transfer.Reading;
 
 namespace Hive.Commands.Applying;
 

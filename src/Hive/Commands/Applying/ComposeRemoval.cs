@@ -1,5 +1,6 @@
 using Hive.Context;
 using Hive.Objects;
+using Hive.Transfer.Reading;
 using Hive.Transfer.Volumes;
 
 namespace Hive.Commands.Applying;

@@ -3,6 +3,7 @@ using Hive.Compose;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Objects;
+using Hive.Transfer.Reading;
 
 namespace Hive.Commands.Applying;
 

@@ -4,6 +4,7 @@ using Hive.Commands.Images;
 using Hive.Compose;
 using Hive.Context;
 using Hive.Images.Store;
+using Hive.Transfer.Reading;
 
 namespace Hive.Commands.Applying;
 

@@ -7,6 +7,7 @@ using Hive.Configuration;
 using Hive.Context;
 using Hive.Images.Store;
 using Hive.Platform.Programs;
+using Hive.Transfer.Reading;
 
 namespace Hive.Commands.Applying;
 

@@ -3,6 +3,7 @@ using Hive.Commands.Waiting;
 using Hive.Compose;
 using Hive.Context;
 using Hive.Objects;
+using Hive.Transfer.Reading;
 using Hive.Transfer.Volumes;
 
 namespace Hive.Commands.Applying;

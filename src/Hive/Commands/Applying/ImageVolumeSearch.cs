@@ -2,6 +2,8 @@ using Hive.Commands.Waiting;
 using Hive.Compose;
 using Hive.Context;
 using Hive.Objects;
+using Hive.Terminal;
+using Hive.Transfer.Verdicts;
 
 namespace Hive.Commands.Applying;
 
@@ -11,7 +13,7 @@ internal sealed class ImageVolumeSearch(CommandContext context, WaitOptions wait
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan SilentFor = TimeSpan.FromSeconds(3);
 
-    private readonly RolloutSurvey _survey = new(context, WaitGoal.Started, cancellation);
+    private readonly RolloutSurvey _survey = new(context.Client, WaitGoal.Started, ConsoleReporter.Instance, cancellation);
     private readonly HashSet<string> _searched = [];
 
     /// <summary>
@@ -26,8 +28,7 @@ internal sealed class ImageVolumeSearch(CommandContext context, WaitOptions wait
         _searched.UnionWith(open.Values);
 
         var found = new Dictionary<string, string[]>();
-        var verdict = new WaitVerdict(wait);
-        var shown = new Dictionary<WaitTarget, string>();
+        var verdict = new WaitVerdict(wait.Timeout, wait.Settle);
         long start = TimeProvider.System.GetTimestamp();
         while (open.Count > 0)
         {
@@ -39,7 +40,7 @@ internal sealed class ImageVolumeSearch(CommandContext context, WaitOptions wait
                 string[] paths = [.. state.Pods.SelectMany(ImageVolumeGuard.UnmountedPaths)];
                 if (paths.Length > 0) found[open[state.Target]] = paths;
                 if (paths.Length > 0 || state.Stage == RolloutStage.Done) open.Remove(state.Target);
-                else if (waited > SilentFor) RolloutWait.Show(state, shown);
+                else if (waited > SilentFor) _survey.Show(state);
             }
             foreach (WaitTarget failed in verdict.Failures.Select(failure => failure.Target).Where(open.ContainsKey))
             {

@@ -1,10 +1,10 @@
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Compose;
-using Hive.Context;
 using Hive.Diagnoses;
 using Hive.Objects;
 using Hive.Objects.Yaml;
+using Hive.Transfer.Reading;
 using Hive.Transfer.Volumes;
 
 namespace Hive.Commands.Applying;

@@ -1,11 +1,11 @@
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
-using Hive.Commands.Waiting;
 using Hive.Context;
 using Hive.Objects;
 using Hive.Objects.Yaml;
 using Hive.Timeline;
+using Hive.Transfer.Verdicts;
 using ResourceCatalog = Hive.Client.Kubernetes.ResourceCatalog;
 
 namespace Hive.Commands.Applying;

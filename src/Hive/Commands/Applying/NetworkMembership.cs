@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
-using Hive.Context;
 using Hive.Objects;
 using Hive.Transfer.Copying;
+using Hive.Transfer.Reading;
 using Hive.Transfer.Volumes;
 
 namespace Hive.Commands.Applying;

@@ -1,6 +1,6 @@
 using System.Formats.Tar;
-using Hive.Context;
 using Hive.Images.Volumes;
+using Hive.Transfer.Reading;
 
 namespace Hive.Commands.Applying;
 

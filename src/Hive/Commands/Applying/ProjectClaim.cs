@@ -2,6 +2,7 @@ using Hive.Compose;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Objects.Yaml;
+using Hive.Transfer.Reading;
 
 namespace Hive.Commands.Applying;
 

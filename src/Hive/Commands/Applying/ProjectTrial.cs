@@ -1,6 +1,7 @@
 using Hive.Context;
 using Hive.Objects;
 using Hive.Objects.Yaml;
+using Hive.Transfer.Reading;
 
 namespace Hive.Commands.Applying;
 

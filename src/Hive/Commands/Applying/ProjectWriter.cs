@@ -3,6 +3,8 @@ using Hive.Compose;
 using Hive.Context;
 using Hive.Objects;
 using Hive.Objects.Yaml;
+using Hive.Transfer.Reading;
+using Hive.Transfer.Verdicts;
 
 namespace Hive.Commands.Applying;
 

@@ -4,7 +4,6 @@ using Hive.Api.Settings;
 using Hive.Backups;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
-using Hive.Context;
 using Hive.Objects;
 using Hive.Platform;
 using Hive.Terminal;

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
-using Hive.Context;
 using Hive.Objects;
 using Hive.Transfer.Volumes;
 

@@ -5,6 +5,9 @@ using Hive.Commands.Waiting;
 using Hive.Compose;
 using Hive.Context;
 using Hive.Objects;
+using Hive.Terminal;
+using Hive.Transfer.Reading;
+using Hive.Transfer.Verdicts;
 
 namespace Hive.Commands.Running;
 
@@ -49,8 +52,8 @@ internal sealed class OneOffPod(CommandContext context, HiveObject job, WaitOpti
 
     private async Task<Pod> AwaitStartAsync()
     {
-        var survey = new RolloutSurvey(context, WaitGoal.Started, cancellation);
-        var verdict = new WaitVerdict(wait);
+        var survey = new RolloutSurvey(context.Client, WaitGoal.Started, ConsoleReporter.Instance, cancellation);
+        var verdict = new WaitVerdict(wait.Timeout, wait.Settle);
         long start = TimeProvider.System.GetTimestamp();
         while (true)
         {

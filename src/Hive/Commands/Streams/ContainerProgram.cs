@@ -2,7 +2,7 @@ using System.Net.WebSockets;
 using System.Text;
 using Hive.Client.Kubernetes;
 using Hive.Client.Streams;
-using Hive.Context;
+using Hive.Transfer.Reading;
 
 namespace Hive.Commands.Streams;
 

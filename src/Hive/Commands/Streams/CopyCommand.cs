@@ -2,6 +2,7 @@ using System.CommandLine;
 using Hive.Commands.Applying;
 using Hive.Configuration;
 using Hive.Context;
+using Hive.Transfer.Reading;
 
 namespace Hive.Commands.Streams;
 

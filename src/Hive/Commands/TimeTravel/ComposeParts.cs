@@ -4,6 +4,7 @@ using Hive.Context;
 using Hive.Objects;
 using Hive.Timeline;
 using Hive.Transfer.Copying;
+using Hive.Transfer.Reading;
 
 namespace Hive.Commands.TimeTravel;
 

@@ -6,6 +6,7 @@ using Hive.Objects;
 using Hive.Terminal;
 using Hive.Timeline;
 using Hive.Transfer.Copying;
+using Hive.Transfer.Reading;
 
 namespace Hive.Commands.TimeTravel;
 

@@ -6,6 +6,7 @@ using Hive.Configuration;
 using Hive.Context;
 using Hive.Terminal;
 using Hive.Transfer.Copying;
+using Hive.Transfer.Verdicts;
 
 namespace Hive.Commands.TimeTravel;
 

@@ -5,6 +5,7 @@ using Hive.Objects;
 using Hive.Terminal;
 using Hive.Timeline;
 using Hive.Transfer.Copying;
+using Hive.Transfer.Reading;
 
 namespace Hive.Commands.TimeTravel;
 

@@ -1,13 +1,13 @@
 using System.Text.Json.Nodes;
 using Hive.Context;
+using Hive.Terminal;
+using Hive.Transfer.Verdicts;
 
 namespace Hive.Commands.Waiting;
 
 /// <summary>Waits for objects, and prints their progress. If they fail, it prints the diagnosis.</summary>
 internal static class RolloutWait
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(700);
-
     /// <summary>Carries out <c>--wait</c> after a command's writes. Returns the command's exit code.</summary>
     /// <param name="code">The result of the writes.</param>
     public static async Task<int> FinishAsync(
@@ -29,33 +29,11 @@ internal static class RolloutWait
     public static async Task<bool> UntilAsync(
         CommandContext context, WaitTarget[] targets, WaitGoal goal, WaitOptions options, CancellationToken cancellation)
     {
-        var survey = new RolloutSurvey(context, goal, cancellation);
-        var verdict = new WaitVerdict(goal == WaitGoal.Serving ? options : options with { Settle = TimeSpan.Zero });
-        var shown = new Dictionary<WaitTarget, string>();
-        long start = TimeProvider.System.GetTimestamp();
-        while (true)
-        {
-            var states = new List<RolloutState>();
-            foreach (var together in targets.GroupBy(target => target.Namespace)) states.AddRange(await survey.LookAsync([.. together]));
-            // A Service without a text of its own is only as ready as the workloads behind it.
-            bool isWell = states.All(state => state.Stage == RolloutStage.Done);
-            foreach (RolloutState state in states.Where(one => isWell || one.Text.Length > 0)) Show(state, shown);
-
-            verdict.Observe(states, TimeProvider.System.GetElapsedTime(start));
-            if (verdict.IsSettled) return true;
-            if (verdict.Failures.Count > 0) break;
-            await Task.Delay(Pause, cancellation);
-        }
-        await ExplainAsync(survey, verdict.Failures);
-        return false;
-    }
-
-    /// <summary>Prints a state if it differs from the last one that was shown.</summary>
-    public static void Show(RolloutState state, Dictionary<WaitTarget, string> shown)
-    {
-        bool isNew = shown.GetValueOrDefault(state.Target, "") != state.Text;
-        if (isNew) Console.WriteLine($"{state.Target}: {(state.Text.Length > 0 ? state.Text : "is ready")}");
-        shown[state.Target] = state.Text;
+        var survey = new RolloutSurvey(context.Client, goal, ConsoleReporter.Instance, cancellation);
+        var verdict = new WaitVerdict(options.Timeout, goal == WaitGoal.Serving ? options.Settle : TimeSpan.Zero);
+        IReadOnlyList<RolloutState> failures = await survey.AwaitAsync(targets, verdict);
+        if (failures.Count > 0) await ExplainAsync(survey, failures);
+        return failures.Count == 0;
     }
 
     public static async Task ExplainAsync(RolloutSurvey survey, IReadOnlyList<RolloutState> failures)

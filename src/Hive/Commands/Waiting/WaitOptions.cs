@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Hive.Configuration;
 using Hive.Terminal;
+using Hive.Transfer.Verdicts;
 
 namespace Hive.Commands.Waiting;
 
@@ -19,11 +20,10 @@ internal sealed record WaitOptions(bool IsWanted, TimeSpan Timeout, TimeSpan Set
         DefaultValueFactory = _ => "5m",
     };
 
-    /// <summary>The default outlasts the 10 s for which most rules of <c>hive why</c> hold back.</summary>
     private static readonly Option<string> SettleOption = new("--settle")
     {
         Description = "How long the application must serve without a restart before --wait ends",
-        DefaultValueFactory = _ => "12s",
+        DefaultValueFactory = _ => $"{WaitVerdict.UsualSettle.Seconds}s",
     };
 
     public static void AddTo(Command command)

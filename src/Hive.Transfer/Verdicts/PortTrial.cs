@@ -1,13 +1,13 @@
 using System.Net.WebSockets;
 using Hive.Client.Kubernetes;
 using Hive.Client.Streams;
-using Hive.Context;
 using Hive.Objects;
+using Hive.Transfer.Reading;
 
-namespace Hive.Commands.Waiting;
+namespace Hive.Transfer.Verdicts;
 
 /// <summary>A pod without a readiness probe is ready before it listens. This connects to it as a port-forward does.</summary>
-internal sealed class PortTrial(KubernetesClient client, CancellationToken cancellation)
+internal sealed class PortTrial(KubernetesClient client, IReporter reporter, CancellationToken cancellation)
 {
     /// <summary>Each channel begins with the number of its port.</summary>
     private const int NumberBytes = 2;
@@ -54,7 +54,7 @@ internal sealed class PortTrial(KubernetesClient client, CancellationToken cance
         string path = $"{ObjectReader.PathOf(pod)}/portforward?ports={port}";
         (WebSocket? socket, ApiAnswer answer) = await client.OpenSocketAsync(path, "v4.channel.k8s.io", cancellation);
         _isForbidden = answer.Code == 403;
-        if (_isForbidden) await Console.Error.WriteLineAsync("Warning: you may not forward ports, so --wait cannot try them");
+        if (_isForbidden) reporter.Warn("you may not forward ports, so --wait cannot try them");
         if (socket is null) return _isForbidden;
 
         await using var channels = new WebSocketChannels(socket, 2);

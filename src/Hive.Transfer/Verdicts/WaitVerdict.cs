@@ -1,13 +1,17 @@
 using Hive.Objects;
 
-namespace Hive.Commands.Waiting;
+namespace Hive.Transfer.Verdicts;
 
 /// <summary>Decides from a series of looks when a wait ends. It has no clock of its own.</summary>
-internal sealed class WaitVerdict(WaitOptions options)
+/// <param name="settle">How long all must stay well.</param>
+internal sealed class WaitVerdict(TimeSpan timeout, TimeSpan settle)
 {
     /// <summary>A program may end a few times until its database is up, and a registry may fail once.</summary>
     public static readonly TimeSpan LongestHindrance = TimeSpan.FromSeconds(30);
     public const int MostRestarts = 2;
+
+    /// <summary>Outlasts the 10 s for which most rules of <c>hive why</c> hold back.</summary>
+    public static readonly TimeSpan UsualSettle = TimeSpan.FromSeconds(12);
 
     private readonly Dictionary<string, int> _firstRestarts = [];
     private Dictionary<WaitTarget, TimeSpan> _hinderedSince = [];
@@ -36,7 +40,7 @@ internal sealed class WaitVerdict(WaitOptions options)
         _runs = runs;
 
         Failures = [.. states.Select(state => FindFailure(state, now, isDisturbed)).OfType<RolloutState>()];
-        IsSettled = Failures.Count == 0 && now - _wellSince >= options.Settle;
+        IsSettled = Failures.Count == 0 && now - _wellSince >= settle;
     }
 
     private RolloutState? FindFailure(RolloutState state, TimeSpan now, bool isDisturbed)
@@ -49,7 +53,7 @@ internal sealed class WaitVerdict(WaitOptions options)
         if (_hinderedSince.TryGetValue(state.Target, out TimeSpan since) && now - since >= LongestHindrance) return state;
         // What is well when the time is over may still settle.
         bool isUnfinished = state.Stage != RolloutStage.Done || (isDisturbed && state.Pods.Count > 0);
-        return now >= options.Timeout && isUnfinished ? state with { Text = $"{state.Text}; --timeout is over" } : null;
+        return now >= timeout && isUnfinished ? state with { Text = $"{state.Text}; --timeout is over" } : null;
     }
 
     private static int RestartsOf(Pod pod) => RolloutRules.ContainersOf(pod).Sum(container => container.RestartCount);

@@ -1,6 +1,6 @@
 using Hive.Objects;
 
-namespace Hive.Commands.Waiting;
+namespace Hive.Transfer.Verdicts;
 
 /// <summary>Judges a Gateway or an HTTPRoute by the conditions that its controller has written for its present version.</summary>
 internal static class GatewayRollout

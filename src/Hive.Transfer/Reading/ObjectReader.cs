@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Objects;
 
-namespace Hive.Context;
+namespace Hive.Transfer.Reading;
 
 /// <summary>Reads built-in objects of one namespace as records.</summary>
 internal sealed class ObjectReader(KubernetesClient client, string space, CancellationToken cancellation)
@@ -31,7 +31,7 @@ internal sealed class ObjectReader(KubernetesClient client, string space, Cancel
     {
         string path = $"{CollectionOf(new T(), space)}?labelSelector={Uri.EscapeDataString(selector)}";
         JsonObject list = RefusalException.Demand(await client.GetAsync(path, cancellation));
-        return [.. (list["items"] as JsonArray ?? []).Select(Transfer.Volumes.VolumeObjects.Read<T>)];
+        return [.. (list["items"] as JsonArray ?? []).Select(Volumes.VolumeObjects.Read<T>)];
     }
 
     private static string CollectionOf(HiveObject sample, string space)

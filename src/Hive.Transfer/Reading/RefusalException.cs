@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 
-namespace Hive.Context;
+namespace Hive.Transfer.Reading;
 
 /// <summary>The server or a program has refused a step, so the command ends with the exit code 1.</summary>
 /// <param name="isPassing">True if the same step may work a moment later.</param>

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Hive.Objects;
 
-namespace Hive.Commands.Waiting;
+namespace Hive.Transfer.Verdicts;
 
 /// <summary>An object that a command waits for.</summary>
 internal sealed record WaitTarget(string ApiVersion, string Kind, string Namespace, string Name)

@@ -1,6 +1,6 @@
 using Hive.Objects;
 
-namespace Hive.Commands.Waiting;
+namespace Hive.Transfer.Verdicts;
 
 /// <summary>Judges the objects of one namespace at one moment. Only pods of the wanted version count, for good and for bad.</summary>
 /// <param name="needsOnlyStart">It is enough that a container of the wanted version has started.</param>
@@ -110,7 +110,7 @@ internal sealed class RolloutRules(IReadOnlyList<HiveObject> objects, bool needs
             if (service.Status.LoadBalancer.Ingress.Count == 0) return State(service, RolloutStage.Underway, "has no address yet");
         }
         var selector = LabelQuery.OfPairs(service.Spec.Selector);
-        bool HasPods(HiveObject one) => Context.ObjectReader.TemplateOf(one) is { } made && selector.Matches(made.Metadata.Labels);
+        bool HasPods(HiveObject one) => Reading.ObjectReader.TemplateOf(one) is { } made && selector.Matches(made.Metadata.Labels);
         if (!service.Spec.Selector.IsEmpty && !objects.Any(HasPods)) return State(service, RolloutStage.Hindered, "selects no pod");
         Pod[] pods = [.. objects.OfType<Pod>().Where(pod => !service.Spec.Selector.IsEmpty && HasPods(pod) && !PodStatuses.HasEnded(pod))];
         bool needsPod = service.Spec.ClusterIP != "None" && !LastingAddress.HasAllPorts(service);

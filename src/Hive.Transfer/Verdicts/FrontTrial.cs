@@ -1,17 +1,17 @@
 using Hive.Client.Kubernetes;
 using Hive.Compose;
-using Hive.Context;
 using Hive.Objects;
 using Hive.Transfer.Copying;
+using Hive.Transfer.Reading;
 using Hive.Transfer.Volumes;
 
-namespace Hive.Commands.Waiting;
+namespace Hive.Transfer.Verdicts;
 
 /// <summary>
 /// Asks the web servers in front of a Compose project for the pages that lead to it. A proxy that does
 /// not reach its backend is ready by all of its own checks, and answers its visitors with 502.
 /// </summary>
-internal sealed class FrontTrial(KubernetesClient client, PortTrial portTrial, CancellationToken cancellation)
+internal sealed class FrontTrial(KubernetesClient client, PortTrial portTrial, IReporter reporter, CancellationToken cancellation)
 {
     /// <summary>A slow page gets twice the time after each failure. nginx itself gives up after 60 seconds.</summary>
     private static readonly TimeSpan FirstTimeout = TimeSpan.FromSeconds(5), LongestTimeout = TimeSpan.FromSeconds(65);
@@ -25,7 +25,7 @@ internal sealed class FrontTrial(KubernetesClient client, PortTrial portTrial, C
     private static readonly int[] HttpPorts = [80, 8000, 8080];
     private static readonly string[] Proxies = ["nginx", "openresty", "caddy", "traefik", "httpd"];
 
-    private readonly FrontCalls _calls = new(client, cancellation);
+    private readonly FrontCalls _calls = new(client, reporter, cancellation);
     private readonly Dictionary<string, ProxySettings> _settings = [];
     private readonly HashSet<(string Pod, ProxiedPage Page)> _passed = [];
     private readonly HashSet<(string Pod, int Port)> _speakingHttp = [];

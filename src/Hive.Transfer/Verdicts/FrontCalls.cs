@@ -5,10 +5,10 @@ using System.Security.Authentication;
 using System.Text;
 using Hive.Client.Kubernetes;
 using Hive.Client.Streams;
-using Hive.Context;
 using Hive.Objects;
+using Hive.Transfer.Reading;
 
-namespace Hive.Commands.Waiting;
+namespace Hive.Transfer.Verdicts;
 
 /// <summary>What a web server has answered.</summary>
 /// <param name="Status">Zero if it has closed the connection or speaks no HTTP, or if the user may not ask it.</param>
@@ -16,7 +16,7 @@ namespace Hive.Commands.Waiting;
 internal readonly record struct PageAnswer(int Status = 0, bool IsSilent = false, bool IsUnreachable = false);
 
 /// <summary>Calls into the pod of a web server, as <c>hive exec</c> and <c>hive port-forward</c> do.</summary>
-internal sealed class FrontCalls(KubernetesClient client, CancellationToken cancellation)
+internal sealed class FrontCalls(KubernetesClient client, IReporter reporter, CancellationToken cancellation)
 {
     private const string Protocol = "v4.channel.k8s.io";
 
@@ -96,7 +96,7 @@ internal sealed class FrontCalls(KubernetesClient client, CancellationToken canc
 
     public void Warn(string text)
     {
-        if (_warnings.Add(text)) Console.Error.WriteLine($"Warning: {text}");
+        if (_warnings.Add(text)) reporter.Warn(text);
     }
 
     /// <summary>Returns the output of a shell script. Returns null if the node does not answer.</summary>

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Hive.Commands.Waiting;
+namespace Hive.Transfer.Verdicts;
 
 /// <summary>A page that a web server gets from a backend.</summary>
 internal sealed record ProxiedPage(string Host, int Port, bool IsSecure, string Path)

@@ -1,26 +1,59 @@
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
-using Hive.Context;
 using Hive.Objects;
+using Hive.Transfer.Reading;
 
-namespace Hive.Commands.Waiting;
+namespace Hive.Transfer.Verdicts;
 
 /// <summary>How much a wait demands. Each goal includes those before it.</summary>
 internal enum WaitGoal { Started, Ready, Serving }
 
 /// <summary>Asks the cluster how far objects have come: by their status, their ports, and the rules of <c>hive why</c>.</summary>
-internal sealed class RolloutSurvey(CommandContext context, WaitGoal goal, CancellationToken cancellation)
+internal sealed class RolloutSurvey(KubernetesClient client, WaitGoal goal, IReporter reporter, CancellationToken cancellation)
 {
-    private readonly PortTrial _ports = new(context.Client, cancellation);
-    private Client.Kubernetes.ResourceCatalog? _catalog;
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(700);
 
-    private FrontTrial Fronts => field ??= new(context.Client, _ports, cancellation);
+    private readonly Dictionary<WaitTarget, string> _shown = [];
+    private readonly PortTrial _ports = new(client, reporter, cancellation);
+
+    private FrontTrial Fronts => field ??= new(client, _ports, reporter, cancellation);
 
     public static bool CanJudge(WaitTarget target) => GatewayRollout.PluralOf(target) is not null || (target.ApiVersion, target.Kind)
         is ("apps/v1", "Deployment" or "StatefulSet" or "DaemonSet" or "ReplicaSet")
         or ("batch/v1", "Job")
         or ("v1", "Pod" or "Service")
         or ("networking.k8s.io/v1", "Ingress");
+
+    /// <summary>The request of <c>hive why</c> for one object.</summary>
+    public static string QuestionAbout(string space, string group, string resource, string name) =>
+        $"/hive/v1/why?namespace={Uri.EscapeDataString(space)}&group={group}&resource={resource}&name={Uri.EscapeDataString(name)}";
+
+    /// <summary>Looks until the verdict is final. Returns the states that have ended the wait, or none if all is well.</summary>
+    public async Task<IReadOnlyList<RolloutState>> AwaitAsync(WaitTarget[] targets, WaitVerdict verdict)
+    {
+        long start = TimeProvider.System.GetTimestamp();
+        while (true)
+        {
+            var states = new List<RolloutState>();
+            foreach (var together in targets.GroupBy(target => target.Namespace)) states.AddRange(await LookAsync([.. together]));
+
+            // A Service without a text of its own is only as ready as the workloads behind it.
+            bool isWell = states.All(state => state.Stage == RolloutStage.Done);
+            foreach (RolloutState state in states.Where(one => isWell || one.Text.Length > 0)) Show(state);
+
+            verdict.Observe(states, TimeProvider.System.GetElapsedTime(start));
+            if (verdict.IsSettled || verdict.Failures.Count > 0) return verdict.Failures;
+            await Task.Delay(Pause, cancellation);
+        }
+    }
+
+    /// <summary>Reports a state if it differs from the last one that was shown.</summary>
+    public void Show(RolloutState state)
+    {
+        bool isNew = _shown.GetValueOrDefault(state.Target, "") != state.Text;
+        if (isNew) reporter.Say($"{state.Target}: {(state.Text.Length > 0 ? state.Text : "is ready")}");
+        _shown[state.Target] = state.Text;
+    }
 
     /// <summary>Returns a state for each target, and for each Service that leads to their pods.</summary>
     /// <param name="targets">All are in one namespace.</param>
@@ -42,10 +75,10 @@ internal sealed class RolloutSurvey(CommandContext context, WaitGoal goal, Cance
 
     public async Task<JsonObject[]> DiagnoseAsync(WaitTarget target)
     {
-        _catalog ??= await context.CatalogAsync(cancellation);
-        ApiResource resource = _catalog.FindKind(target.ApiVersion, target.Kind)!;
-        string question = WhyCommand.Question(target.Namespace, resource.Group, resource.Plural, target.Name);
-        JsonObject report = RefusalException.Demand(await context.Client.GetAsync(question, cancellation));
+        bool isBuiltIn = KindCatalog.BuiltIn.TryFindKind(target.ApiVersion, target.Kind, out KindDefinition? kind);
+        (string group, string plural) = isBuiltIn ? (kind!.Group, kind.Plural) : (GatewayApi.Group, GatewayRollout.PluralOf(target)!);
+        string question = QuestionAbout(target.Namespace, group, plural, target.Name);
+        JsonObject report = RefusalException.Demand(await client.GetAsync(question, cancellation));
         return [.. (report["diagnoses"] as JsonArray ?? []).OfType<JsonObject>()];
     }
 
@@ -84,7 +117,7 @@ internal sealed class RolloutSurvey(CommandContext context, WaitGoal goal, Cance
     /// <summary>Reads owners before what they own, so that no pod is older than the status that it is compared with.</summary>
     private async Task<List<HiveObject>> ReadAsync(IReadOnlyList<WaitTarget> targets)
     {
-        var reader = new ObjectReader(context.Client, targets[0].Namespace, cancellation);
+        var reader = new ObjectReader(client, targets[0].Namespace, cancellation);
         var objects = new List<HiveObject>();
         bool Has(string kind) => targets.Any(target => target.Kind == kind);
 
@@ -99,7 +132,7 @@ internal sealed class RolloutSurvey(CommandContext context, WaitGoal goal, Cance
         {
             if (GatewayRollout.PluralOf(kind) is not { } plural) continue;
             string path = $"/apis/{kind.ApiVersion}/namespaces/{kind.Namespace}/{plural}";
-            JsonArray items = RefusalException.Demand(await context.Client.GetAsync(path, cancellation))["items"] as JsonArray ?? [];
+            JsonArray items = RefusalException.Demand(await client.GetAsync(path, cancellation))["items"] as JsonArray ?? [];
             objects.AddRange(items.Select(item => HiveJson.Read<CustomObject>(HiveJson.WriteNode(item!)).Value).OfType<CustomObject>());
         }
         objects.AddRange(await reader.ListAsync<Service>());
