@@ -1,4 +1,5 @@
 using Hive.Objects;
+using Hive.Operations;
 using Hive.Transfer.Volumes;
 
 namespace Hive.Backups;

@@ -1,4 +1,4 @@
-using Hive.Transfer.Volumes;
+using Hive.Operations;
 
 namespace Hive.Backups;
 

@@ -6,6 +6,7 @@ using Hive.Objects;
 using Hive.Platform;
 using Hive.Platform.Loops;
 using Hive.Queen;
+using Hive.Transfer.Volumes;
 using Microsoft.Extensions.Logging;
 
 namespace Hive.Backups;
@@ -24,6 +25,7 @@ internal sealed class BackupKeeper(ClusterFile cluster, QueenEntry self, Storage
     private const int LooksForEachLack = 3;
 
     private readonly BackupHistory _history = new();
+    private uint _restores;
     private volatile IQueen? _queen;
     private volatile RepositoryWatch? _watch;
     private volatile string _step = "", _retry = "";
@@ -54,6 +56,18 @@ internal sealed class BackupKeeper(ClusterFile cluster, QueenEntry self, Storage
 
         _watch = new RepositoryWatch(queen, Open, TimeProvider.System);
         return _watch.RunAsync(run);
+    }
+
+    /// <summary>Opens the repository for a restore. The client has the rights of the user, who must be able to read its password.</summary>
+    public async Task<Restic> OpenForAsync(IQueen queen, KubernetesClient client, CancellationToken cancellation)
+    {
+        await new VolumeObjects(client, cancellation).GetAsync<Secret>(RepositoryAccess.SecretNamespace, RepositoryAccess.SecretName);
+        RepositoryAddress address = OrderOf(queen).Address;
+        if (address.Kind == RepositoryKind.None) throw new BackupException("the cluster has no repository");
+
+        // The next process uses these names again, and so deletes what a killed one has left.
+        string folder = $"restore-{Interlocked.Increment(ref _restores)}";
+        return await OpenAsync(address, new SavedState(queen.Store.Snapshot(), codec), folder, cancellation);
     }
 
     public MemberReport AddTo(MemberReport report)

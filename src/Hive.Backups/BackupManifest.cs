@@ -2,8 +2,8 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Hive.Objects.Contracts;
+using Hive.Operations;
 using Hive.Primitives;
-using Hive.Transfer.Volumes;
 
 namespace Hive.Backups;
 
@@ -21,6 +21,8 @@ internal sealed record VolumeCopy(
     public CopyVerdict? Moment { get; init; }
 
     public static string FileOf(string @namespace, string claim) => $"{@namespace}.{claim}.tar";
+
+    public bool IsRetained() => ReclaimPolicy == Objects.PersistentVolumeReclaimPolicy.Retain;
 
     /// <summary>Notes whether the claim has become empty since its copy in an earlier backup.</summary>
     public VolumeCopy After(VolumeCopy? earlier, string backupId) => !IsEmpty || earlier is null

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Hive.Objects;
-using Hive.Transfer.Volumes;
+using Hive.Operations;
 
 namespace Hive.Backups;
 

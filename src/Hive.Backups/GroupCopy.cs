@@ -1,6 +1,7 @@
 using Hive.Client.Kubernetes;
 using Hive.Objects;
 using Hive.Objects.Contracts;
+using Hive.Operations;
 using Hive.Transfer.Volumes;
 
 namespace Hive.Backups;

@@ -50,7 +50,7 @@ internal sealed class ImageBackup(BackupRepository repository, KubernetesClient 
         if (kept is not null && image.Digest is not null && !ReadsAll) return Add(kept);
 
         List<string> failures = [];
-        foreach (Node node in image.Nodes.Where(node => !VolumeObjects.IsSilent(node)).TakeWhile(_ => failures.Count < Attempts))
+        foreach (Node node in image.Nodes.Where(node => !NodeReadiness.IsSilent(node)).TakeWhile(_ => failures.Count < Attempts))
         {
             var source = new NodeImage(client, node.Name, image.Name);
             if (await source.FindVersionAsync(image.Digest, cancellation) is not { } version) continue;

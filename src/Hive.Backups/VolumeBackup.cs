@@ -1,6 +1,6 @@
 using Hive.Client.Kubernetes;
 using Hive.Objects;
-using Hive.Transfer.Volumes;
+using Hive.Operations;
 
 namespace Hive.Backups;
 

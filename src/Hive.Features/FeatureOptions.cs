@@ -1,4 +1,5 @@
 using Hive.Diagnoses;
+using Hive.Features.Operations;
 
 namespace Hive.Features;
 
@@ -25,4 +26,7 @@ public sealed record FeatureOptions
 
     /// <summary>Called every second while an upgrade needs the machines.</summary>
     public Action UpgradeWanted { get; init; } = static () => { };
+
+    /// <summary>Only the host of a queen knows how it calls its own API server.</summary>
+    internal OpenSite OpenSite { get; init; } = static (_, _, _) => throw new InvalidOperationException("this server runs no operations");
 }

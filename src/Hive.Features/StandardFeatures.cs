@@ -4,12 +4,14 @@ using Hive.Api.Authorization;
 using Hive.Features.Acme;
 using Hive.Features.Alerts;
 using Hive.Features.Diagnoses;
+using Hive.Features.Operations;
 using Hive.Features.Queens;
 using Hive.Features.Standby;
 using Hive.Features.Upgrades;
 using Hive.Features.Usage;
 using Hive.Features.Volumes;
 using Hive.Objects;
+using Hive.Operations;
 using Hive.Queen;
 
 namespace Hive.Features;
@@ -27,7 +29,8 @@ public sealed class StandardFeatures(FeatureOptions options) : FeatureSet
     {
         QueenProbe queens = AddQueens(server, registry);
         UpgradeRecords upgrades = AddUpgrades(server, registry, queens);
-        (TroubleReports troubles, ClusterSurvey survey) = AddDiagnoses(server, registry, queens, upgrades);
+        OperationServices operations = AddOperations(server, registry);
+        (TroubleReports troubles, ClusterSurvey survey) = AddDiagnoses(server, registry, queens, upgrades, operations);
         AddAlerts(server, registry, troubles, survey);
         AddAcme(server, registry);
         AddVolumes(server, registry);
@@ -54,8 +57,21 @@ public sealed class StandardFeatures(FeatureOptions options) : FeatureSet
         return records;
     }
 
+    private OperationServices AddOperations(ObjectServer server, FeatureRegistry registry)
+    {
+        string? FindRevocation(OperationCreator creator) => Creators.FindRevocation(creator, server.Storage.Local, server.Authorizer);
+
+        var records = new OperationStore(server.Store, server.Options.Storage);
+        var desk = new OperationDesk(server.Queen, server.Store, records);
+        var services = new OperationServices(
+            server.Queen, server.Storage, records, desk, options.OpenSite, FindRevocation, server.Options.Time, server.Log);
+        registry.Endpoints.Add(new OperationEndpoint(services, server.Store, server.Authorizer));
+        registry.Loops.Add(server.Queen.WhileLeading("operations", (term, run) => new OperationKeeper(services, term, run).LeadAsync()));
+        return services;
+    }
+
     private (TroubleReports, ClusterSurvey) AddDiagnoses(
-        ObjectServer server, FeatureRegistry registry, QueenProbe queens, UpgradeRecords upgrades)
+        ObjectServer server, FeatureRegistry registry, QueenProbe queens, UpgradeRecords upgrades, OperationServices operations)
     {
         ApiServerOptions api = server.Options;
         var troubles = new TroubleReports(
@@ -68,6 +84,7 @@ public sealed class StandardFeatures(FeatureOptions options) : FeatureSet
         var survey = new ClusterSurvey(server.Queen, queens, machines, server.Served, server.Authorizer, upgrades, options.Backups, api)
         {
             Storage = server.Storage,
+            Operations = operations,
             LaterEpochs = registry.LaterEpochs,
             ExpiredNodes = server.Credentials.ExpiredNodes,
         };
@@ -101,7 +118,7 @@ public sealed class StandardFeatures(FeatureOptions options) : FeatureSet
     {
         FolderRemoval remove = VolumeReaper.Through(server.Dialer);
         var reaper = new VolumeReaper(server.Queen, server.Storage, server.Store, server.Remover, remove, server.Options.Time, server.Log);
-        registry.Endpoints.Add(new VolumeEndpoint(server.Storage, server.Store, server.Dialer));
+        registry.Endpoints.Add(new VolumeEndpoint(server.Queen, server.Storage, server.Store, server.Dialer, server.Authorizer));
         registry.Loops.Add(server.Queen.WhileLeading("expired-volumes", reaper.LeadAsync) with { Deadline = RoundOfNodes });
 
         var drones = new HttpStandbyDrones(server.Dialer);

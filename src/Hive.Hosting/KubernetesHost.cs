@@ -48,7 +48,7 @@ internal sealed class KubernetesHost(
 
     /// <summary>Makes the backups to the repository, and has their figures.</summary>
     public BackupKeeper Backups => field ??= new BackupKeeper(
-        cluster, self, _storage, new ClientCredentials(certificates.LoadAuthority(), tls.Own), loggers.CreateLogger("backup"));
+        cluster, self, _storage, OwnCredentials, loggers.CreateLogger("backup"));
 
     /// <summary>It must follow the store from its start until its end, so the owner of this host disposes it.</summary>
     public TimelineKeeper Timeline { get; } =
@@ -56,6 +56,8 @@ internal sealed class KubernetesHost(
 
     /// <summary>Null before the start.</summary>
     public ApiServer? Server { get; private set; }
+
+    private ClientCredentials OwnCredentials => new(certificates.LoadAuthority(), tls.Own);
 
     /// <summary>The level is also held while this machine may still go back, as after an upgrade was abandoned during its trial.</summary>
     public FormatLevel? HeldLevel(StoreSnapshot at)
@@ -94,7 +96,7 @@ internal sealed class KubernetesHost(
             throw new UsageException($"{self.Name} cannot listen: {refused.Message}");
         }
         queen.ApiOpened();
-        _ownApi = new HttpClient(ClientHandlers.Create(new ClientCredentials(certificates.LoadAuthority(), tls.Own)))
+        _ownApi = new HttpClient(ClientHandlers.Create(OwnCredentials))
         {
             BaseAddress = new Uri($"https://{self.Api}"),
             Timeout = OwnApiTimeout,
@@ -211,6 +213,7 @@ internal sealed class KubernetesHost(
     private FeatureOptions FeaturesOf(IQueen queen) => new()
     {
         Backups = () => BackupKeeper.FactsOf(queen),
+        OpenSite = new LeaderSites(queen, new Uri($"https://{self.Api}"), OwnCredentials, Backups).Open,
         UpgradeFolder = _upgradeFolder,
         UpgradeWanted = () =>
         {

@@ -13,6 +13,7 @@ using Hive.Commands.Logins;
 using Hive.Commands.Members;
 using Hive.Commands.Moving;
 using Hive.Commands.Nodes;
+using Hive.Commands.Operations;
 using Hive.Commands.Running;
 using Hive.Commands.Streams;
 using Hive.Commands.TimeTravel;
@@ -103,6 +104,7 @@ internal static class HiveCommandLine
         [
             StatusCommand.Create(),
             NodeCommands.Create(),
+            OperationCommands.Create(),
             ConfigCommands.Create(),
             AlertCommands.Create(),
             MemberCommands.Create(),

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Hive.Backups;
 using Hive.Backups.Restores;
 using Hive.Objects;
+using Hive.Operations;
 using Hive.Transfer.Copying;
 using Hive.Transfer.Moving;
 using Hive.Transfer.Volumes;

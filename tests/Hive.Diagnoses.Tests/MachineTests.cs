@@ -39,6 +39,16 @@ public sealed class MachineTests
         "the loop backups of q keeps failing: a bug",
         Expect("loop-fails", Warning, new() { FailingLoops = [new(ClusterFacts.Queen("q"), "backups", "a bug")] }).Cause);
 
+    [Fact]
+    public void Stuck_operation_names_its_obstacle_and_the_way_to_end_it()
+    {
+        ClusterFacts facts = new() { StuckOperations = [new("7", "drain n1", "a budget", CanCancel: true)] };
+        Diagnosis found = Expect("operation-stuck", Warning, facts);
+
+        Assert.Equal("operation 7 cannot drain n1: a budget", found.Cause);
+        Assert.Contains("`hive operation cancel 7`", found.Remedy, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("no leader", "slow disks")]
     [InlineData("not answering", "start the missing queens")]

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Hive.Commands;
-using Hive.Commands.Nodes;
 using Hive.Objects;
+using Hive.Operations;
 using Hive.TestKit;
 using Xunit;
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Hive.Admission;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Platform.Certificates;
 
 namespace Hive.Api.Authentication;
@@ -51,6 +52,13 @@ public sealed record Caller(
     /// <summary>The owner of a share. All service accounts of a namespace have one, because its editors can make any number.</summary>
     public static string TenantOf(string user) =>
         user.StartsWith("system:serviceaccount:", StringComparison.Ordinal) ? user[..user.LastIndexOf(':')] : user;
+
+    public static Caller Of(DelegatedUser user) =>
+        new(user.Name, [.. user.Groups], user.Uid, [.. user.Extra.Select(fact => (fact.Key, fact.Value))]);
+
+    /// <summary>The caller in the form in which an operation stores it.</summary>
+    public DelegatedUser AsDelegated() =>
+        new(Name, [.. Groups], Uid, [.. (Extra.IsDefault ? [] : Extra).Select(fact => new UserExtra(fact.Key, fact.Value))]);
 
     /// <summary>The caller in the form that admission rules use.</summary>
     public Writer AsWriter() => new CallerAsWriter(this);

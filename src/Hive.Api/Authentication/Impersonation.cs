@@ -1,6 +1,8 @@
+using System.Buffers.Text;
 using System.Collections.Immutable;
 using Hive.Api.Authorization;
 using Hive.Api.Http;
+using Hive.Objects.Contracts;
 using Microsoft.Extensions.Primitives;
 
 namespace Hive.Api.Authentication;
@@ -22,6 +24,7 @@ public sealed class Impersonation(Authorizer authorizer)
     public Outcome<Caller> Apply(ApiRequest request, Caller user)
     {
         IDictionary<string, StringValues> headers = request.Http.Request.Headers;
+        if (headers.TryGetValue(Delegation.Header, out StringValues delegation)) return Delegate(request, user, delegation.ToString());
         if (!headers.Keys.Any(name => name.StartsWith("Impersonate-", StringComparison.OrdinalIgnoreCase))) return user;
         string name = headers.TryGetValue(UserHeader, out StringValues given) ? given.ToString() : "";
         if (name.Length == 0)
@@ -39,6 +42,16 @@ public sealed class Impersonation(Authorizer authorizer)
         ];
         var wanted = new Caller(name, groups, uid, extra);
         return Assume(request, user, wanted);
+    }
+
+    private static Outcome<Caller> Delegate(ApiRequest request, Caller queen, string header)
+    {
+        if (!queen.IsIn(Caller.Queens)) return new StatusError(403, "Forbidden", $"only a queen may send {Delegation.Header}");
+        if (!Base64.IsValid(header)) return StatusErrors.BadRequest($"{Delegation.Header} is not base64");
+        Outcome<Delegation> read = EndpointJson.Read<Delegation>(Convert.FromBase64String(header));
+        if (!read.TryGet(out Delegation? delegation, out StatusError? error)) return error;
+        request.Term = new Term(delegation.Term);
+        return Caller.Of(delegation.User);
     }
 
     private Outcome<Caller> Assume(ApiRequest request, Caller user, Caller wanted)

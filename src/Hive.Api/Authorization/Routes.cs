@@ -40,6 +40,8 @@ public static class Routes
         new("GET PUT POST DELETE", "/hive/v1/nodes/*/image", Roles, Plain, Writes, "the node's images"),
         new("POST", "/hive/v1/nodes/*/image/content", Roles, Plain, Writes, "the files of a pushed image"),
         new("GET PUT POST DELETE", "/hive/v1/nodes/*/volumes/**", Roles, Plain, Writes, "the files of the node's volumes"),
+        new("GET POST", "/hive/v1/operations", Writers, Plain, Writes, "operations, whose steps have the caller's rights"),
+        new("GET DELETE", "/hive/v1/operations/*", Writers, Plain, Writes, "an operation of the caller"),
         new("GET", "/hive/v1/encryption", Roles, Plain, Writes, "the names of the encryption keys"),
         new("POST", "/hive/v1/encryption/keys", Roles, Plain, Writes, "an encryption key"),
         new("POST", "/hive/v1/encryption/keys/*/use", Roles, Plain, Writes, "an encryption key"),

@@ -44,6 +44,9 @@ public sealed class ApiRequest(HttpContext http, string path, ApiLimits limits, 
     /// </summary>
     public Caller? Authenticated { get; set; }
 
+    /// <summary>Set for a step of an operation, which must have no effect in another term.</summary>
+    public Term? Term { get; set; }
+
     /// <summary>Name and revision of the object in the response. Empty if there is none.</summary>
     public (string Name, string Revision) Answered { get; set; } = ("", "");
 
@@ -137,8 +140,9 @@ public sealed class ApiRequest(HttpContext http, string path, ApiLimits limits, 
     }
 
     /// <summary>The author of this request's writes. With impersonation, it names both users.</summary>
-    public Author Author =>
-        Author.Of(Authenticated is { } caller && caller.Name != User.Name ? $"{caller.Name} as {User.Name}" : User.Name, FieldManager);
+    public Author Author => Author.Of(IsImpersonated ? $"{Authenticated!.Name} as {User.Name}" : User.Name, FieldManager);
+
+    private bool IsImpersonated => Term is null && Authenticated is { } caller && caller.Name != User.Name;
 
     public bool IsMethod(string method) => string.Equals(Http.Request.Method, method, StringComparison.OrdinalIgnoreCase);
 

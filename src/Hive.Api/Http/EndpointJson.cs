@@ -17,6 +17,7 @@ namespace Hive.Api.Http;
 [JsonSerializable(typeof(JsonObject))]
 [JsonSerializable(typeof(AuthorityAnswer))]
 [JsonSerializable(typeof(CertificateBody))]
+[JsonSerializable(typeof(Delegation))]
 [JsonSerializable(typeof(EncryptionAnswer))]
 [JsonSerializable(typeof(EncryptionKeyBody))]
 [JsonSerializable(typeof(ForkAnswer))]

@@ -43,6 +43,7 @@ public sealed record WriteIntent(
         {
             Options = HiveJson.ToNode(options),
             Author = request.Author,
+            Term = request.Term,
         };
 }
 
@@ -55,6 +56,7 @@ public sealed record WriteOptions(bool DryRun, FieldValidation Validation, strin
         Options = Shown(request.Query),
         KeepsOwners = request.Query.Flag("keepOwners"),
         Author = request.Author,
+        Term = request.Term,
     };
 
     /// <summary>The options that the client has set, for webhooks and policies.</summary>

@@ -3,6 +3,7 @@ using Hive.Configuration;
 using Hive.Images.Volumes;
 using Hive.Objects;
 using Hive.Objects.Contracts;
+using Hive.Operations;
 using Hive.Platform;
 using Hive.Platform.Certificates;
 using Hive.Store;
@@ -92,7 +93,7 @@ internal sealed class BackupTrial(ChosenBackup backup, Action<string> tell, Canc
         }
         catch (BackupException full) when (MessageParts.SaysDiskIsFull(full.Message))
         {
-            throw new BackupException($"its copy {copy.Part} of {VolumeRow.Size(copy.Bytes)} was not tried, because the scratch folder "
+            throw new BackupException($"its copy {copy.Part} of {ByteSize.Text(copy.Bytes)} was not tried, because the scratch folder "
                 + $"lacks room; name a larger disk with --scratch, or for queens with the setting {SettingTable.BackupVerifyFolder.Name}");
         }
         catch (BackupException failure)
@@ -103,14 +104,14 @@ internal sealed class BackupTrial(ChosenBackup backup, Action<string> tell, Canc
         {
             await trial.CompareAsync(bytes => progress.Tell(bytes, Math.Max(0, copy.Bytes - bytes)), cancellation);
         }
-        return string.Create(CultureInfo.InvariantCulture, $"{VolumeRow.Size(copy.Bytes)}; files and folders compared: {trial.Entries}");
+        return string.Create(CultureInfo.InvariantCulture, $"{ByteSize.Text(copy.Bytes)}; files and folders compared: {trial.Entries}");
     }
 
     private async Task<string> TryImageAsync(ImageCopy copy, BackupCatalog catalog)
     {
         if (!catalog.Contains(copy.Part)) throw new BackupException($"its copy {copy.Part} is no longer in the repository");
         await backup.Repository.ReadImageAsync(copy, ReadAsync, cancellation);
-        return $"{VolumeRow.Size(copy.Bytes)} in part {copy.Part}";
+        return $"{ByteSize.Text(copy.Bytes)} in part {copy.Part}";
 
         Task ReadAsync(Stream from, CancellationToken stop) => copy.HasRecord()
             ? ImageBlobs.ReadAsync(copy, from, (blob, bytes) => ImageBlobs.CopyAsync(blob, bytes, Stream.Null, stop), stop)

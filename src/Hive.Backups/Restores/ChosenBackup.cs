@@ -1,10 +1,11 @@
 using System.Globalization;
-using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Objects;
+using Hive.Operations;
 using Hive.Store;
 using Hive.Transfer;
+using Hive.Transfer.Operations;
 using Hive.Transfer.Volumes;
 
 namespace Hive.Backups.Restores;
@@ -98,12 +99,14 @@ internal sealed record ChosenBackup(BackupRepository Repository, string Id, Back
         return nodes;
     }
 
+    public BackupCopy NameOf(VolumeCopy copy) => new(Id, copy.Namespace, copy.Claim);
+
     /// <summary>Passes a copy to <paramref name="load"/>, and shows the progress.</summary>
     public async Task ReadAsync(
-        VolumeCopy copy, PersistentVolumeClaim claim, Func<Stream, CancellationToken, Task> load, CancellationToken cancellation)
+        VolumeCopy copy, string claim, Func<Stream, CancellationToken, Task> load, CancellationToken cancellation)
     {
         Reporter.Say(string.Create(CultureInfo.InvariantCulture,
-            $"{claim.Namespace}/{claim.Name}: loading {copy.Bytes / (double)(1 << 20):0.0} MiB of {BackupTime.Text(copy.Time)}"));
+            $"{claim}: loading {copy.Bytes / (double)(1 << 20):0.0} MiB of {BackupTime.Text(copy.Time)}"));
         if (copy.Doubt() is { } doubt) Reporter.Warn(doubt);
         using var progress = Reporter.Progress("loaded");
         await Repository.ReadVolumeAsync(copy, load, bytes => progress.Tell(bytes, copy.Bytes - bytes), cancellation);
@@ -114,16 +117,13 @@ internal sealed record ChosenBackup(BackupRepository Repository, string Id, Back
     public async Task LoadAsync(
         KubernetesClient client, VolumeCopy copy, PersistentVolumeClaim claim, string? node, CancellationToken cancellation)
     {
-        await ReadAsync(copy, claim,
-            async (from, token) => node = await new ClaimData(client, claim.Namespace, claim.Name, token).LoadAsync(from, node),
-            cancellation);
-        if (copy.ReclaimPolicy == PersistentVolumeReclaimPolicy.Retain)
+        async Task FillAsync(Stream archive, CancellationToken stop)
         {
-            claim = await new VolumeObjects(client, cancellation).GetAsync<PersistentVolumeClaim>(claim.Namespace, claim.Name);
-            var policy = new JsonObject { ["spec"] = new JsonObject { ["persistentVolumeReclaimPolicy"] = copy.ReclaimPolicy } };
-            VolumeObjects.Demand(await client.PatchAsync(
-                VolumeObjects.PathOf<PersistentVolume>("", claim.Spec.VolumeName), policy, KubernetesClient.MergePatch, cancellation));
+            var data = new ClaimData(client, claim.Namespace, claim.Name, stop) { IsRetained = copy.IsRetained() };
+            node = await data.LoadAsync(archive, node);
         }
+
+        await ReadAsync(copy, $"{ClaimName.Of(claim)}", FillAsync, cancellation);
         Reporter.Say($"{claim.Namespace}/{claim.Name}: restored on {node}");
     }
 }

@@ -1,5 +1,6 @@
 using Hive.Control.Scheduling;
 using Hive.Objects;
+using Hive.Operations;
 using Hive.Transfer.Volumes;
 
 namespace Hive.Backups.Restores;
@@ -137,7 +138,7 @@ internal sealed class CopyPlacement
         if (required is null && FindPodObstacle(group, node) is { } obstacle) return obstacle;
         if (group.Requests.Find(request => request.Excluded.ContainsKey(node.Name)) is { } barred) return barred.Excluded[node.Name];
         long free = _freeBytes[node.Name];
-        return group.Bytes <= free ? null : $"{node.Name} has {VolumeRow.Size(free)} free, and needs {VolumeRow.Size(group.Bytes)}";
+        return group.Bytes <= free ? null : $"{node.Name} has {ByteSize.Text(free)} free, and needs {ByteSize.Text(group.Bytes)}";
     }
 
     private string? FindPodObstacle(Group group, Node node)

@@ -1,6 +1,7 @@
 using Hive.Client.Kubernetes;
 using Hive.Images.Pushed;
 using Hive.Objects;
+using Hive.Operations;
 using Hive.Transfer.Volumes;
 
 namespace Hive.Backups.Restores;
@@ -108,7 +109,7 @@ internal sealed class ImageRestore(KubernetesClient client, ChosenBackup backup,
             ApiAnswer answer = await other.InstallAsync(digest, first.Node, cancellation);
             if (!answer.Ok) backup.Reporter.Warn($"{other.Node} fetches the {copy} only when a pod needs it: {answer.Message}");
         }
-        backup.Reporter.Say($"{copy}: restored, {VolumeRow.Size(copy.Bytes)}");
+        backup.Reporter.Say($"{copy}: restored, {ByteSize.Text(copy.Bytes)}");
     }
 
     private static Task SendAsync(ImageCopy copy, Stream from, NodeImage place, CancellationToken stop)

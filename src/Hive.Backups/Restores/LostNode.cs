@@ -1,6 +1,8 @@
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Objects;
+using Hive.Operations;
+using Hive.Transfer.Operations;
 using Hive.Transfer.Volumes;
 
 namespace Hive.Backups.Restores;
@@ -12,16 +14,8 @@ internal sealed class LostNode(KubernetesClient client, string name, Cancellatio
 
     public string Name => name;
 
-    /// <exception cref="BackupException">The node is ready, and its drone does not answer.</exception>
-    public async Task<bool> AnswersAsync()
-    {
-        if (await _objects.FindAsync<Node>("", name) is not { } node || VolumeObjects.IsSilent(node)) return false;
-        if (await RestoreSite.AskForRoomAsync(client, name, cancellation) is not null) return true;
-        return NodeReadiness.IsReady(node)
-            ? throw new BackupException($"{name} is Ready, but its volumes cannot be read; `hive volume list` says why. "
-                + "If it has just died, try again when it is NotReady")
-            : false;
-    }
+    /// <inheritdoc cref="NodeRestore.Answers"/>
+    public Task<bool> AnswersAsync() => LocalOperation.AskAsync(client, facts => NodeRestore.Answers(facts, name), cancellation);
 
     /// <summary>The volumes with claims that lie on the node, or that a restore has taken from it.</summary>
     /// <exception cref="UsageException">The cluster knows nothing of this name.</exception>

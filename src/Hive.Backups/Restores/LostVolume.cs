@@ -1,4 +1,5 @@
 using Hive.Objects;
+using Hive.Operations;
 
 namespace Hive.Backups.Restores;
 
@@ -51,6 +52,14 @@ internal sealed record LostVolume(PersistentVolumeClaim Claim, PersistentVolume 
 
         // A restored claim is younger than its copy too. So --empty must not discard such a copy.
         return Refused($"its copy is that of an earlier claim with this name, as after a restore; --backup {backupId} loads it");
+    }
+
+    public LostClaim ToWorkflow(ChosenBackup backup)
+    {
+        FileSource source = Copy is null ? FileSource.Nothing : FileSource.Of(backup.NameOf(Copy));
+        ClaimEntry entry = Copy is null ? ClaimEntry.Empty(Claim) : RestoredClaim.Loaded(Claim, Copy);
+        bool awaitsBackup = Copy is not null && RestoredClaim.BackupOf(Claim) is not null;
+        return new LostClaim(Claim.Metadata.Uid, Volume.Name, Volume.Metadata.Uid, source, Part, entry, awaitsBackup);
     }
 
     public LostVolume Refused(string obstacle) => this with { Obstacle = obstacle };

@@ -1,6 +1,8 @@
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Objects;
+using Hive.Operations;
+using Hive.Transfer.Operations;
 using Hive.Transfer.Volumes;
 
 namespace Hive.Backups.Restores;
@@ -32,13 +34,40 @@ internal sealed class NodeRestorePlan(bool nodeAnswers)
     public HashSet<string?> Images { get; } = [];
 
     public ClaimUsers Users { get; set; } = new([]);
+
+    /// <param name="patience">How long the pods may take to become ready.</param>
+    public NodeRestore ToWorkflow(string node, ChosenBackup backup, TimeSpan patience)
+    {
+        IEnumerable<ClaimName> claims = Groups.SelectMany(group => group.Volumes).Concat(Restored).Select(lost => lost.Name);
+        IEnumerable<ClaimName> awaited = claims.Where(claim => Users.Of(claim).Any(user => user.MustRun));
+        IEnumerable<LostVolume> halfRestored = Intact.Where(lost => VolumeRecovery.Of(lost.Volume) is not null);
+        return new NodeRestore(
+            node,
+            backup.Id,
+            Groups: [.. Groups.Select(group => ToWorkflow(group, backup))],
+            Intact: [.. halfRestored.Select(lost => lost.ToWorkflow(backup))],
+            Refusals: [.. Refused.Select(lost => ClaimEntry.Failed(lost.Claim, lost.Obstacle!))],
+            Images: [.. Images.OfType<string>()],
+            Awaited: [.. awaited.Select(claim => $"{claim}")],
+            TimeoutSeconds: (long)patience.TotalSeconds);
+    }
+
+    private GroupRestore ToWorkflow(RestoreGroup group, ChosenBackup backup)
+    {
+        LostClaim ClaimOf(LostVolume lost) => group.IsLoaded
+            ? lost.ToWorkflow(backup) with { Entry = ClaimEntry.LeftOut(lost.Claim, $"an earlier command has restored it on {group.Node}") }
+            : lost.ToWorkflow(backup);
+        bool IsOfGroup(Pod pod) => ClaimName.AllOf(pod).Intersect(group.Volumes.Select(lost => lost.Name)).Any();
+
+        string[] pods = [.. SavedPods.Where(IsOfGroup).Select(ObjectText.Write)];
+        GroupPhase phase = group.IsLoaded ? GroupPhase.Starting : GroupPhase.Loading;
+        return new GroupRestore(group.Node, [.. group.Volumes.Select(ClaimOf)], pods, phase);
+    }
 }
 
 /// <summary>Decides which volumes of a node are restored, and where. It changes nothing.</summary>
 internal sealed class NodeRestorePlanner(KubernetesClient client, ChosenBackup backup, LostNode node, CancellationToken cancellation)
 {
-    private readonly VolumeHandover _handover = new(client, backup, node.Name, cancellation);
-
     /// <summary>The node for all volumes. Null chooses one for each workload.</summary>
     public string? Target { get; init; }
 
@@ -77,9 +106,9 @@ internal sealed class NodeRestorePlanner(KubernetesClient client, ChosenBackup b
     private async Task SortAsync(LostVolume volume, NodeRestorePlan plan, List<LostVolume> open)
     {
         LostVolume lost = volume.Decide(backup.Manifest, backup.Id, backup.IsNamed, AllowsEmpty);
-        if (await _handover.IsHandedOverAsync(lost, plan.NodeAnswers))
+        if (await IsHandedOverAsync(lost, plan.NodeAnswers))
         {
-            plan.Groups.Add(new RestoreGroup([lost], _handover.BegunOf(lost)!.To, IsLoaded: true));
+            plan.Groups.Add(new RestoreGroup([lost], BegunOf(lost)!.To, IsLoaded: true));
         }
         else if (LocalStorage.NodeOf(lost.Volume) != node.Name) plan.Restored.Add(lost);
         else if (plan.NodeAnswers && (LocalStorage.IsNew(lost.Volume) || await node.HasFolderAsync(lost)))
@@ -95,15 +124,31 @@ internal sealed class NodeRestorePlanner(KubernetesClient client, ChosenBackup b
     /// <summary>Says which claim would be collected with a replaced pod. Returns null if none would.</summary>
     private async Task<string?> FindOwnedClaimAsync(LostVolume lost)
     {
+        string? Check(Facts facts)
+        {
+            PodRestart.CheckOwnedClaims(facts, lost.Claim);
+            return null;
+        }
+
         try
         {
-            await new MovingPods(client, backup.Reporter, cancellation).CheckOwnedClaimsAsync(lost.Claim);
-            return null;
+            return await LocalOperation.AskAsync(client, Check, cancellation);
         }
         catch (VolumeFailure failure)
         {
             return failure.Message;
         }
+    }
+
+    /// <summary>Returns the restore from this node that an earlier command has begun, or null.</summary>
+    private VolumeRecovery? BegunOf(LostVolume lost) =>
+        VolumeRecovery.Of(lost.Volume) is { } begun && begun.From == node.Name ? begun : null;
+
+    /// <summary>True if an earlier command has filled a folder that pods may have used since.</summary>
+    private async Task<bool> IsHandedOverAsync(LostVolume lost, bool nodeAnswers)
+    {
+        if (BegunOf(lost) is not { } begun || !LocalStorage.Needs(lost.Volume, lost.Folder, begun.To)) return false;
+        return begun.To != node.Name || (nodeAnswers && await node.HasFolderAsync(lost));
     }
 
     /// <summary>Only a claim that nothing uses now gets its former pod back.</summary>
@@ -115,7 +160,7 @@ internal sealed class NodeRestorePlanner(KubernetesClient client, ChosenBackup b
         if (unused.Count == 0) return [];
         var state = new SavedState((await backup.ReadStateAsync(cancellation)).Snapshot(), backup.Codec);
         return [.. state.All<Pod>()
-            .Where(pod => StrandedPods.IsBare(pod) && pod.Spec.NodeName == node.Name && pod.Spec.RestartPolicy == "Always")
+            .Where(pod => PodRestart.IsBare(pod) && pod.Spec.NodeName == node.Name && pod.Spec.RestartPolicy == "Always")
             .Where(pod => unused.Overlaps(ClaimName.AllOf(pod)))];
     }
 
@@ -129,7 +174,7 @@ internal sealed class NodeRestorePlanner(KubernetesClient client, ChosenBackup b
             FolderFacts facts = await new NodeFolder(client, other, lost.Folder).DescribeAsync(cancellation);
             if (!facts.Exists) continue;
             string remove = ShellCommand.Cite($"hive volume remove {lost.Folder} --node {other}");
-            if (_handover.BegunOf(lost)?.To == other) loadedOn = other;
+            if (BegunOf(lost)?.To == other) loadedOn = other;
             else if (facts.IsImage) excluded[other] = $"{other} has an image of this volume that may be newer; `hive volume list` shows it";
             else excluded[other] = $"{other} has an earlier folder of this volume, which {remove} deletes";
         }

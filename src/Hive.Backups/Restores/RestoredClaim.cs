@@ -1,5 +1,5 @@
 using Hive.Objects;
-using Hive.Transfer.Volumes;
+using Hive.Operations;
 
 namespace Hive.Backups.Restores;
 

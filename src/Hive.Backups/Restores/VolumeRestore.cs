@@ -1,5 +1,6 @@
 using Hive.Client.Kubernetes;
 using Hive.Objects;
+using Hive.Operations;
 using Hive.Transfer.Volumes;
 
 namespace Hive.Backups.Restores;
@@ -95,7 +96,7 @@ internal sealed class VolumeRestore(KubernetesClient client, ChosenBackup backup
 
     private async Task<bool> IsLostAsync(PersistentVolume volume, string name)
     {
-        if (await _objects.FindAsync<Node>("", name) is not { } node || VolumeObjects.IsSilent(node)) return true;
+        if (await _objects.FindAsync<Node>("", name) is not { } node || NodeReadiness.IsSilent(node)) return true;
         try
         {
             return !LocalStorage.IsNew(volume) && !(await NodeFolder.Of(client, volume).DescribeAsync(cancellation)).Exists;

@@ -44,6 +44,8 @@ public sealed record ClusterFacts
     /// <summary>The background loops that keep failing.</summary>
     public IReadOnlyList<LoopFacts> FailingLoops { get; init; } = [];
 
+    public IReadOnlyList<OperationFacts> StuckOperations { get; init; } = [];
+
     public IReadOnlyList<(string Name, string Problem)> FailingReceivers { get; init; } = [];
 
     /// <summary>Null unless the cluster went back, and the owner has not ended that trouble.</summary>

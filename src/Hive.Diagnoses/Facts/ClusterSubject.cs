@@ -5,7 +5,7 @@ public sealed record ClusterSubject(string Type, string Name)
 {
     private const string Queen = "queen", Cluster = "cluster", Receiver = "receiver";
 
-    internal static readonly string[] Parts = ["authority", "backups", "queens", "store", "upgrade"];
+    internal static readonly string[] Parts = ["authority", "backups", "operations", "queens", "store", "upgrade"];
 
     /// <summary>Reads TYPE/NAME. Returns null for another form or type.</summary>
     public static ClusterSubject? Parse(string text) =>

@@ -45,6 +45,7 @@ internal static class VitalsRule
         }
         foreach (SlowDiskFacts disk in facts.SlowDisks) yield return (ClusterFacts.Queen(disk.Queen), disk.Judge());
         foreach (LoopFacts loop in facts.FailingLoops) yield return (loop.Owner, loop.Judge());
+        foreach (OperationFacts stuck in facts.StuckOperations) yield return (ClusterFacts.Part("operations"), stuck.Judge());
         if (facts.Upgrade is { } upgrade) yield return (ClusterFacts.Part("upgrade"), Vitals.OfUpgrade(upgrade));
         yield return (ClusterFacts.Part("store"), OfStore(facts));
         yield return (ClusterFacts.Part("backups"), Vitals.OfSnapshots(facts.Snapshots));

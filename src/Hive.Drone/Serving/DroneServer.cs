@@ -147,6 +147,12 @@ internal sealed class DroneServer : IAsyncDisposable
             await _volumes.Replicas.ServePrimaryAsync(context, path.Split('/')[2..]);
             return;
         }
+        if (path.Split('/') is ["", "transfers", var folder])
+        {
+            // A queen's offer says who may call.
+            await AnswerAsync(context, _volumes.ServePeerAsync(context, folder));
+            return;
+        }
         (int code, string reason) = await _callers.JudgeAsync(context, path, context.RequestAborted);
         if (code != 0)
         {
@@ -181,7 +187,7 @@ internal sealed class DroneServer : IAsyncDisposable
             case ["portforward", "dns"]: await AnswerAsync(context, PortEndpoints.ForwardToDnsAsync(context, _options.ClusterDns)); break;
             case ["images"]: await AnswerAsync(context, _images.ServeAsync(context)); break;
             case ["images", "content"]: await AnswerAsync(context, _images.GiveAsync(context)); break;
-            case ["volumes", .. var rest]: await AnswerAsync(context, _volumes.ServeAsync(context, rest)); break;
+            case ["volumes", .. var rest]: await AnswerAsync(context, _volumes.ServeAsync(context, context.Request.Method, rest)); break;
             case ["standby"]: await AnswerAsync(context, _volumes.Replicas.FollowAsync(context)); break;
             case ["runtime-trial"]: await TryRuntimeAsync(context); break;
             case ["pods"]: await PodsAsync(context); break;

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.IO.Pipelines;
 using System.Text.Json.Nodes;
 using Hive.Drone.Shell;
@@ -16,21 +17,35 @@ namespace Hive.Drone.Serving;
 /// The folders of the class <c>local</c>, for queens. <c>GET /volumes</c> lists them. GET describes
 /// <c>/volumes/NAME</c>, PUT fills it from a tar archive, and DELETE removes it. A POST to
 /// <c>/volumes/NAME/archive</c> returns its archive, and one to <c>/volumes/NAME/digest</c> the hash of that.
+/// A POST to <c>/volumes/NAME/pull</c> fills it from the drone that has got a POST to <c>/volumes/NAME/offer</c>.
 /// </summary>
-internal sealed class VolumeEndpoints(ClaimFolders folders, ClaimHolders holders, StandbyVolumes standby, DroneOptions options)
+internal sealed class VolumeEndpoints(
+    ClaimFolders folders, ClaimHolders holders, StandbyVolumes standby, DroneChannel channel, DroneOptions options)
 {
     /// <summary>A new request to fill a folder ends the former one, whose sender may have lost its power or its network.</summary>
     private readonly Dictionary<string, PipeReader> _fills = new(StringComparer.Ordinal);
 
     private readonly SnapshotEndpoints _snapshots = new(folders);
 
+    private readonly VolumeTransfers _transfers = new(channel, new CertificateTrust(options.Authority, options.Clock), options.Clock);
+
     public ContainerPauses Pauses => folders.Snapshots.Pauses;
 
     public ReplicaEndpoints Replicas { get; } = new(standby, new CertificateTrust(options.Authority, options.Clock));
 
+    /// <summary>Gives the archive of a folder to the drone to which a queen has offered it.</summary>
+    public Task<(int Code, string Reason)> ServePeerAsync(HttpContext context, string name)
+    {
+        if (!_transfers.TryTakeOffer(name, context.Connection.ClientCertificate))
+        {
+            return Task.FromResult((403, "no queen has offered this folder to the caller"));
+        }
+        return ServeAsync(context, HttpMethods.Post, [name, "archive"]);
+    }
+
     /// <summary>Returns 0 if the request was answered, otherwise the HTTP status of the error with its reason.</summary>
     /// <param name="path">The segments after <c>/volumes</c>.</param>
-    public async Task<(int Code, string Reason)> ServeAsync(HttpContext context, string[] path)
+    public async Task<(int Code, string Reason)> ServeAsync(HttpContext context, string method, string[] path)
     {
         if (path is [var given, ..] && !LocalStorage.IsFolderName(given)) return (400, $"\"{given}\" is not the name of a volume");
         // Archives are read and written on threads of their own, at the pace of the user's pipe.
@@ -40,18 +55,21 @@ internal sealed class VolumeEndpoints(ClaimFolders folders, ClaimHolders holders
         context.Features.GetRequiredFeature<IHttpMinResponseDataRateFeature>().MinDataRate = null;
         try
         {
-            return (context.Request.Method, path) switch
+            return (method, path) switch
             {
                 ("GET", []) => await AnswerAsync(context, () => new JsonObject { ["volumes"] = new JsonArray([.. Describe()]) }),
                 ("GET", [var name]) => await AnswerAsync(context, () => Describe(name)),
                 ("GET", [var name, "replica"]) => await DescribeReplicaAsync(context, name),
                 ("POST", [var name, "replica"]) => await Replicas.SnapshotAsync(context, name),
-                ("PUT", [var name]) => await FillAsync(context, name),
+                ("PUT", [var name]) => await FillAsync(context, name, context.Request.BodyReader, context.Request.Body),
+                ("POST", [var name, "offer"]) when context.Request.Query.ContainsKey("to") => await OfferAsync(context, name),
+                ("POST", [var name, "pull"]) when SourceOf(context) is { } source => await PullAsync(context, name, source),
+                ("GET", [var name, "pull"]) => await AnswerAsync(context, () => DescribeFill(name)),
                 ("DELETE", [var name]) => await RemoveAsync(context, name),
                 ("POST", [var name, "archive"]) => await PackAsync(context, name),
                 ("PUT" or "POST" or "GET", [var name, "snapshots", var id]) => await _snapshots.ServeAsync(context, name, id),
                 ("POST", [var name, "digest"]) => await AnswerAsync(context, () => Hash(name, context.RequestAborted)),
-                _ => (405, $"{context.Request.Method} is not allowed here"),
+                _ => (405, $"{method} is not allowed here"),
             };
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
@@ -116,12 +134,36 @@ internal sealed class VolumeEndpoints(ClaimFolders folders, ClaimHolders holders
     private JsonObject Hash(string name, CancellationToken cancellation) =>
         new() { ["digest"] = VolumeArchive.DigestOf(Existing(name), cancellation) };
 
-    private async Task<(int, string)> FillAsync(HttpContext context, string name)
+    /// <summary>Returns null for a queen of an earlier release, which passes no source on.</summary>
+    private static ImageSource? SourceOf(HttpContext context)
+    {
+        IQueryCollection query = context.Request.Query;
+        bool hasPort = ushort.TryParse(query["port"], CultureInfo.InvariantCulture, out ushort port);
+        return hasPort ? new ImageSource($"{query["from"]}", $"{query["host"]}", port) : null;
+    }
+
+    private Task<(int, string)> OfferAsync(HttpContext context, string name)
+    {
+        _transfers.Offer(name, $"{context.Request.Query["to"]}");
+        return AnswerAsync(context, () => []);
+    }
+
+    private Task<(int, string)> PullAsync(HttpContext context, string name, ImageSource source) =>
+        _transfers.FetchAsync(source, name, body => FillAsync(context, name, body, body.AsStream()), context.RequestAborted);
+
+    private JsonObject DescribeFill(string name)
+    {
+        lock (_fills) return new() { ["isFilling"] = _fills.ContainsKey(name), ["pulledBytes"] = _transfers.FindReceivedBytes(name) };
+    }
+
+    /// <param name="archive">Reads from <paramref name="body"/>.</param>
+    private async Task<(int, string)> FillAsync(HttpContext context, string name, PipeReader body, Stream archive)
     {
         string digest = context.Request.Query["digest"].ToString();
-        PipeReader body = context.Request.BodyReader;
         lock (_fills)
         {
+            bool yields = context.Request.Query["yields"] == "true";
+            if (yields && _fills.ContainsKey(name)) return (423, $"another command fills {name}");
             _fills.GetValueOrDefault(name)?.CancelPendingRead();
             _fills[name] = body;
         }
@@ -130,7 +172,7 @@ internal sealed class VolumeEndpoints(ClaimFolders folders, ClaimHolders holders
             await folders.FillAsync(name, unfinished =>
             {
                 DemandUnused(name);
-                VolumeArchive.Unpack(context.Request.Body, unfinished);
+                VolumeArchive.Unpack(archive, unfinished);
                 if (digest.Length == 0 || VolumeArchive.DigestOf(unfinished, context.RequestAborted) == digest) return;
                 throw new VolumeException("the copy differs from its original, and was dropped. Check that nothing writes to the original");
             });

@@ -191,7 +191,7 @@ public sealed class DroneDaemon : IAsyncDisposable
         try
         {
             server = await DroneServer.StartAsync(options, runtime, link, new ImageEndpoints(runtime, shared, versions, peers),
-                new VolumeEndpoints(volumes.Folders, volumes.Holders, standby, options), cancellation);
+                new VolumeEndpoints(volumes.Folders, volumes.Holders, standby, peers.Channel, options), cancellation);
         }
         catch (IOException failure)
         {

@@ -7,9 +7,11 @@ using Hive.Api.Rollbacks;
 using Hive.Api.Storage;
 using Hive.Diagnoses;
 using Hive.Features.Alerts;
+using Hive.Features.Operations;
 using Hive.Features.Queens;
 using Hive.Features.Upgrades;
 using Hive.Objects;
+using Hive.Operations;
 using Hive.Platform.Certificates;
 using Hive.Queen;
 using Hive.Store;
@@ -28,6 +30,8 @@ internal sealed class ClusterSurvey(
     private const int LastRevisions = 300, LastEvents = 3000;
 
     public required ObjectStorage Storage { get; init; }
+
+    public required OperationServices Operations { get; init; }
 
     public required LaterEpochs LaterEpochs { get; init; }
 
@@ -80,12 +84,18 @@ internal sealed class ClusterSurvey(
             Certificates = [AuthorityOf(options.Signer.AuthorityPem), .. readings.Select(CertificateOf).OfType<CertificateFacts>()],
             ExpiredNodes = ExpiredNodes.Ends,
             FailingLoops = [.. readings.Where(one => one.IsCurrent).SelectMany(FailingLoopsOf)],
+            StuckOperations = [.. FindStuckOperations(state)],
             FailingReceivers = [.. AlertRecords.LedgerOf(state).Failing.Select(one => (one.Name, one.Problem))],
             Rollback = RollbackNote.Find(Storage, state, queen.Status.Epoch),
             LaterEpoch = LaterEpochs.Describe(queen.Status.Epoch),
             Busiest = FindBusiest(state),
         };
     }
+
+    private IEnumerable<OperationFacts> FindStuckOperations(StoreSnapshot state) => Operations.Records.List(state)
+        .Select(entry => entry.ViewAt(Operations.Desk.Now))
+        .Where(view => view.HinderedSeconds > OperationLimits.Patience.TotalSeconds)
+        .Select(view => new OperationFacts(view.Id, view.Title, view.Reason ?? "", view.CanCancel));
 
     private static VolumeFacts VolumesOf(MachineReading[] readings, BackupHealth? health)
     {

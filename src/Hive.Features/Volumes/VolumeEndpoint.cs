@@ -1,8 +1,10 @@
+using Hive.Api.Authorization;
 using Hive.Api.Drones;
 using Hive.Api.Http;
 using Hive.Api.Storage;
 using Hive.Api.Subresources;
 using Hive.Objects;
+using Hive.Queen;
 using Hive.Store;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
@@ -13,7 +15,8 @@ namespace Hive.Features.Volumes;
 /// Relays <c>/hive/v1/nodes/NODE/volumes/...</c> to the node's drone, which keeps the folders of the
 /// class <c>local</c>. Their content is read by POST, so that a role that may get all paths cannot read it.
 /// </summary>
-internal sealed class VolumeEndpoint(ObjectStorage storage, StoreClient store, DroneDialer dialer) : IEndpoint
+internal sealed class VolumeEndpoint(IQueen queen, ObjectStorage storage, StoreClient store, DroneDialer dialer, Authorizer authorizer)
+    : IEndpoint
 {
     public async ValueTask<bool> TryServeAsync(ApiRequest request)
     {
@@ -29,8 +32,8 @@ internal sealed class VolumeEndpoint(ObjectStorage storage, StoreClient store, D
             return StatusErrors.BadRequest($"\"{given}\" is not the name of a volume");
         }
         if (!(await store.FreshAsync(request.Cancellation)).TryGet(out StoreSnapshot? at, out StatusError? error)) return error;
-        if (storage.Find<Node>(at, "", node) is not { } known) return StatusErrors.NotFound("nodes", "", node);
-        if (DroneAddress.Of(known.Value) is not { } drone) return Unreachable($"node {node} has told no address yet");
+        if (request.Term is { } term && term != queen.Status.Term) return StatusErrors.Unavailable("this queen no longer leads");
+        if (!FindDrone(at, node).TryGet(out DroneAddress? drone, out error)) return error;
         if (request.IsMethod("DELETE") && rest is [var name]
             && storage.Scan<PersistentVolume>(at, "").FirstOrDefault(volume => Uses(volume, name, node)) is { } owner)
         {
@@ -39,7 +42,13 @@ internal sealed class VolumeEndpoint(ObjectStorage storage, StoreClient store, D
         if (!request.TryBecomeStream()) return StatusErrors.Overloaded;
         try
         {
-            return await RelayAsync(request, drone, string.Concat(rest.Select(part => "/" + Uri.EscapeDataString(part))));
+            string query = $"digest={Uri.EscapeDataString(request.Query.Text("digest"))}";
+            if (request.IsMethod("POST") && rest is [var folder, "pull"])
+            {
+                if (!(await OfferAsync(request, at, folder, node)).TryGet(out string? source, out error)) return error;
+                query += source;
+            }
+            return await RelayAsync(request, drone, $"{string.Concat(rest.Select(part => "/" + Uri.EscapeDataString(part)))}?{query}");
         }
         catch (Exception failed) when (!request.Cancellation.IsCancellationRequested
             && failed is HttpRequestException or IOException or OperationCanceledException)
@@ -54,6 +63,32 @@ internal sealed class VolumeEndpoint(ObjectStorage storage, StoreClient store, D
     public static bool Uses(PersistentVolume volume, string folder, string node) => LocalStorage.Needs(volume, folder, node)
         || (LocalStorage.FolderOf(volume) == folder && StandbyStorage.RecordOf(volume)?.Standby == node);
 
+    private Outcome<DroneAddress> FindDrone(StoreSnapshot at, string node)
+    {
+        if (storage.Find<Node>(at, "", node) is not { } known) return StatusErrors.NotFound("nodes", "", node);
+        return DroneAddress.Of(known.Value) is { } drone ? drone : Unreachable($"node {node} has told no address yet");
+    }
+
+    /// <summary>Lets another drone give a folder to this node. Returns the parameters by which the node finds that drone.</summary>
+    private async Task<Outcome<string>> OfferAsync(ApiRequest request, StoreSnapshot at, string folder, string node)
+    {
+        string from = request.Query.Text("from");
+        AccessRequest[] rights =
+        [
+            AccessRequest.ForPath("post", $"/hive/v1/nodes/{from}/volumes/{folder}/archive"),
+            AccessRequest.ForPath("put", $"/hive/v1/nodes/{node}/volumes/{folder}"),
+        ];
+        AccessRequest? missing = rights.FirstOrDefault(right => !authorizer.IsGrantedByRole(request.User, right));
+        if (missing is not null) return missing.Forbidden(request.User.Name);
+        if (!FindDrone(at, from).TryGet(out DroneAddress? source, out StatusError? error)) return error;
+
+        string offer = $"/volumes/{Uri.EscapeDataString(folder)}/offer?to={Uri.EscapeDataString(node)}";
+        using HttpResponseMessage answer = await dialer.SendAsync(HttpMethod.Post, source, offer, null, request.Cancellation);
+        if (!answer.IsSuccessStatusCode) return Unreachable($"node {from} sends no folder to another drone; upgrade it");
+        return $"&from={Uri.EscapeDataString(from)}&host={Uri.EscapeDataString(source.HostForDrones)}&port={source.Port}"
+            + (request.Query.Flag("yields") ? "&yields=true" : "");
+    }
+
     private async ValueTask<StatusError?> RelayAsync(ApiRequest request, DroneAddress drone, string path)
     {
         // The user's pipe sets the pace.
@@ -66,7 +101,7 @@ internal sealed class VolumeEndpoint(ObjectStorage storage, StoreClient store, D
             features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = null;
         }
         using HttpResponseMessage answer = await dialer.SendAsync(new HttpMethod(request.Http.Request.Method), drone,
-            $"/volumes{path}?digest={Uri.EscapeDataString(request.Query.Text("digest"))}", body, request.Cancellation);
+            $"/volumes{path}", body, request.Cancellation);
         if (answer.IsSuccessStatusCode) return await HttpForwarding.PassAsync(answer, request, location => location.OriginalString);
         string words = await PodLocator.WordsAsync(answer, request.Cancellation);
         return new StatusError((int)answer.StatusCode, "",

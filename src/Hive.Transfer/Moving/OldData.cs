@@ -1,5 +1,5 @@
+using Hive.Operations;
 using Hive.Transfer.Copying;
-using Hive.Transfer.Volumes;
 using static Hive.Transfer.Moving.VolumeRules;
 
 namespace Hive.Transfer.Moving;

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Hive.Objects;
+using Hive.Operations;
 using Hive.Transfer.Copying;
-using Hive.Transfer.Volumes;
 
 namespace Hive.Transfer.Moving;
 

@@ -1,5 +1,6 @@
 using Hive.Client.Kubernetes;
 using Hive.Objects;
+using Hive.Operations;
 
 namespace Hive.Transfer.Volumes;
 
@@ -41,7 +42,7 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
         await BringBackAsync(deleted, volume, claim);
         await _objects.UntilAsync(
             async () => (await _objects.GetAsync<PersistentVolumeClaim>(space, newName)).Status.Phase == PersistentVolumeClaimPhase.Bound,
-            VolumeObjects.Patience, $"the claim {newName} is not bound yet; "
+            OperationLimits.Patience, $"the claim {newName} is not bound yet; "
                 + $"{ShellCommand.Cite($"hive describe pvc {newName} -n {space}")} says why");
         await WarnOfSilentNodeAsync(volume, reporter);
         return claim;
@@ -61,7 +62,7 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
             throw new VolumeFailure($"{lack}. If its disk is mounted, only a backup has these files. Nothing was changed");
         }
         reporter.Say($"{lack} yet. Waiting, because it may still be copying these files");
-        await _objects.UntilAsync(async () => !await IsKnownToLackAsync(folder, reporter), VolumeObjects.Patience,
+        await _objects.UntilAsync(async () => !await IsKnownToLackAsync(folder, reporter), OperationLimits.Patience,
             $"{lack}. Repeat this command if `hive why` still offers these files. Nothing was changed");
     }
 
@@ -70,7 +71,7 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
         try
         {
             Node? node = await _objects.FindAsync<Node>("", folder.Node);
-            if (node is null || VolumeObjects.IsSilent(node)) return false;
+            if (node is null || NodeReadiness.IsSilent(node)) return false;
             return !(await folder.DescribeAsync(cancellation)).Exists;
         }
         catch (VolumeFailure failure)
@@ -84,7 +85,7 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
     {
         if (LocalStorage.NodeOf(volume) is not { } holder) return;
         ApiAnswer answer = await client.GetAsync(VolumeObjects.PathOf<Node>("", holder), cancellation);
-        bool isSilent = answer.Ok && VolumeObjects.IsSilent(VolumeObjects.Read<Node>(answer.Body));
+        bool isSilent = answer.Ok && NodeReadiness.IsSilent(VolumeObjects.Read<Node>(answer.Body));
         if (isSilent) reporter.Warn($"the data is on {holder}, which does not answer. Pods of the claim may have to wait for that node");
     }
 
@@ -118,7 +119,7 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
         {
             if (await _objects.FindAsync<Node>("", deleted.Node) is { } node)
             {
-                if (VolumeObjects.IsSilent(node)) throw new VolumeFailure($"{node.Name} is silent");
+                if (NodeReadiness.IsSilent(node)) throw new VolumeFailure($"{node.Name} is silent");
                 await new NodeFolder(client, deleted.Node, deleted.Folder).RemoveAsync(cancellation);
             }
             await RemoveReplicasAsync(deleted);
@@ -135,7 +136,7 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
     {
         foreach (string name in StandbyStorage.RecordOf(deleted.ReadVolume())?.Nodes.Except([deleted.Node]) ?? [])
         {
-            if (await _objects.FindAsync<Node>("", name) is not { } node || VolumeObjects.IsSilent(node)) continue;
+            if (await _objects.FindAsync<Node>("", name) is not { } node || NodeReadiness.IsSilent(node)) continue;
             await new NodeFolder(client, name, deleted.Folder).RemoveAsync(cancellation);
         }
     }

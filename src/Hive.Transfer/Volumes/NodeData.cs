@@ -1,5 +1,6 @@
 using Hive.Client.Kubernetes;
 using Hive.Objects;
+using Hive.Operations;
 
 namespace Hive.Transfer.Volumes;
 

@@ -4,45 +4,9 @@ using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Objects;
 using Hive.Objects.Contracts;
+using Hive.Operations;
 
 namespace Hive.Transfer.Volumes;
-
-/// <summary>What a drone tells of a folder.</summary>
-/// <param name="Bytes">The space that it takes on the disk.</param>
-/// <param name="Pod">A pod that holds it, with its namespace.</param>
-internal sealed record FolderFacts(string Name, bool Exists, bool IsEmpty, long Bytes, string? Pod)
-{
-    /// <summary>Of the disk that has the node's volumes.</summary>
-    public long FreeBytes { get; init; }
-
-    /// <summary>Null unless the node knows the volume as one of the class <c>standby</c>.</summary>
-    public ReplicaReport? Replica { get; init; }
-
-    /// <summary>The size of that volume.</summary>
-    public long? SizeBytes { get; init; }
-
-    public bool IsImage => Replica is { HasImage: true, HasFolder: false };
-
-    /// <summary>Says where the data is if a restored state lacks the volume's change to the class standby. Otherwise null.</summary>
-    public string? FindForgottenStandby(PersistentVolume volume)
-    {
-        if (StandbyStorage.Owns(volume) || Replica is not { HasFolder: false, Record: { IsEnded: false } record }) return null;
-        ObjectReference? claim = volume.Spec.ClaimRef;
-        string adopt = ShellCommand.Cite($"hive volume class {claim?.Name} standby -n {claim?.Namespace}");
-        return $"it had the class standby before the cluster was restored, with its data on {record.Primary}; {adopt} brings that back";
-    }
-
-    public static ReplicaReport? ReplicaOf(JsonNode told) =>
-        told["replica"] is { } report ? StandbyJson.Read<ReplicaReport>(report.ToJsonString()) : null;
-
-    public static FolderFacts Of(JsonNode told) =>
-        new((string)told["name"]!, (bool)told["exists"]!, (bool)told["isEmpty"]!, (long)told["bytes"]!, (string?)told["pod"])
-        {
-            FreeBytes = (long)told["freeBytes"]!,
-            Replica = ReplicaOf(told),
-            SizeBytes = (long?)told["sizeBytes"],
-        };
-}
 
 /// <summary>The folder of a volume on one node, through the API server. Each method may throw <see cref="VolumeFailure"/>.</summary>
 internal sealed record NodeFolder(KubernetesClient Client, string Node, string Name)
@@ -57,10 +21,32 @@ internal sealed record NodeFolder(KubernetesClient Client, string Node, string N
         new(client, LocalStorage.NodeOf(volume)!, LocalStorage.FolderOf(volume)!);
 
     public static async Task<FolderFacts[]> ListAsync(KubernetesClient client, string node, CancellationToken cancellation) =>
-        [.. VolumeObjects.Demand(await client.GetAsync(PathOf(node), cancellation))["volumes"]!.AsArray().Select(FolderFacts.Of!)];
+        [.. OperationJson.ReadAnswer<FolderList>(VolumeObjects.Demand(await client.GetAsync(PathOf(node), cancellation))).Volumes];
 
     public async Task<FolderFacts> DescribeAsync(CancellationToken cancellation) =>
-        FolderFacts.Of(VolumeObjects.Demand(await Client.GetAsync(Path, cancellation)));
+        OperationJson.ReadAnswer<FolderFacts>(VolumeObjects.Demand(await Client.GetAsync(Path, cancellation)));
+
+    public async Task<NodeReplica> AskForReplicaAsync(CancellationToken cancellation)
+    {
+        ApiAnswer answer = await Client.GetAsync(Path + "/replica", cancellation);
+        if (answer.Code == 405) return new NodeReplica(Lack: "its drone has an earlier release; upgrade it");
+        return OperationJson.ReadAnswer<NodeReplica>(VolumeObjects.Demand(answer));
+    }
+
+    /// <summary>Lets the drone fetch the folder of this name from another node, and keep it if it has the digest.</summary>
+    /// <param name="yields">True is refused while another command fills the folder. False takes over from that command.</param>
+    public async Task PullAsync(string from, string digest, bool yields, CancellationToken cancellation)
+    {
+        string query = $"from={Uri.EscapeDataString(from)}&digest={digest}&yields={(yields ? "true" : "false")}";
+        VolumeObjects.Demand(await Client.CreateAsync($"{Path}/pull?{query}", [], cancellation));
+    }
+
+    /// <summary>Returns null if the drone does not tell.</summary>
+    public async Task<FillState?> FindFillAsync(CancellationToken cancellation)
+    {
+        ApiAnswer answer = await Client.GetAsync(Path + "/pull", cancellation);
+        return answer is { Ok: true, Body: { } body } ? OperationJson.ReadAnswer<FillState>(body) : null;
+    }
 
     public async Task RemoveAsync(CancellationToken cancellation) =>
         VolumeObjects.Demand(await Client.DeleteAsync(Path, null, cancellation));
@@ -83,7 +69,8 @@ internal sealed record NodeFolder(KubernetesClient Client, string Node, string N
     public async Task ReadAsync(string source, Func<Stream, Task> read, CancellationToken cancellation)
     {
         PoolResult result = await Client.OpenAsync(HttpMethod.Post, Path + source, null, KubernetesClient.Json, "*/*", cancellation);
-        using HttpResponseMessage response = result.Response ?? throw new VolumeFailure($"no queen answers: {result.Problem}");
+        using HttpResponseMessage response = result.Response
+            ?? throw new VolumeFailure($"no queen answers: {result.Problem}") { Code = OperationRefusal.Unavailable };
         await DemandSuccessAsync(response, cancellation);
         try
         {
@@ -101,7 +88,8 @@ internal sealed record NodeFolder(KubernetesClient Client, string Node, string N
     {
         var upload = new Upload(archive, sent);
         ApiAnswer answer = await Client.UploadAsync($"{Path}?digest={digest}", () => new UploadContent(upload), cancellation);
-        if (!answer.Ok) throw new VolumeFailure(upload.Problem ?? answer.Message) { Code = answer.Code };
+        if (answer.Ok) return;
+        throw upload.Problem is { } problem ? new VolumeFailure(problem) { Code = answer.Code } : VolumeFailure.Of(answer);
     }
 
     /// <summary>Copies a stream, and tells the bytes so far.</summary>

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Hive.Client.Kubernetes;
 using Hive.Objects;
+using Hive.Operations;
 
 namespace Hive.Transfer.Volumes;
 
@@ -37,7 +38,7 @@ internal sealed class VolumeInventory(KubernetesClient client, CancellationToken
             {
                 Requested = size,
                 Warning = facts?.Bytes > size.Value
-                    ? $"{space}/{claim} holds {VolumeRow.Size(facts.Bytes)}, and has requested {size}"
+                    ? $"{space}/{claim} holds {ByteSize.Text(facts.Bytes)}, and has requested {size}"
                     : problem,
                 Standby = standby,
                 StandbyAgeSeconds = standby is { HasCopy: true } ? facts?.Replica?.LagSeconds : null,
@@ -92,7 +93,7 @@ internal sealed class VolumeInventory(KubernetesClient client, CancellationToken
         {
             try
             {
-                if (VolumeObjects.IsSilent(node)) warn($"the folders of {node.Name} are unknown, because it is silent");
+                if (NodeReadiness.IsSilent(node)) warn($"the folders of {node.Name} are unknown, because it is silent");
                 else found[node.Name] = await NodeFolder.ListAsync(client, node.Name, cancellation);
             }
             catch (VolumeFailure failure) when (failure.Code != 403)

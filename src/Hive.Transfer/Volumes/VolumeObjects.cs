@@ -1,30 +1,28 @@
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Objects;
+using Hive.Operations;
 
 namespace Hive.Transfer.Volumes;
 
 /// <summary>Reads and changes the objects around volumes. Each method throws <see cref="VolumeFailure"/> if the server refuses.</summary>
 internal sealed class VolumeObjects(KubernetesClient client, CancellationToken cancellation)
 {
-    /// <summary>How long a controller may take for one step.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
     public static JsonObject Demand(ApiAnswer answer) =>
-        answer is { Ok: true, Body: { } body } ? body : throw new VolumeFailure(answer.Message) { Code = answer.Code };
+        answer is { Ok: true, Body: { } body } ? body : throw VolumeFailure.Of(answer);
 
-    public static string PathOf<T>(string space, string name = "") where T : HiveObject
+    public static string PathOfPodsOn(string node) => $"/api/v1/pods?fieldSelector={Uri.EscapeDataString("spec.nodeName=" + node)}";
+
+    public static string PathOf<T>(string space, string name = "") where T : HiveObject => PathOf(KindOf<T>.Definition, space, name);
+
+    public static string PathOf(KindDefinition kind, string space, string name = "")
     {
-        KindDefinition kind = KindOf<T>.Definition;
         string root = kind.Group.Length == 0 ? "/api" : $"/apis/{kind.Group}";
         return $"{root}/{kind.Version}{(space.Length > 0 ? $"/namespaces/{Uri.EscapeDataString(space)}" : "")}/{kind.Plural}"
             + (name.Length > 0 ? "/" + Uri.EscapeDataString(name) : "");
     }
-
-    public static bool IsSilent(Node node) =>
-        node.Status.Conditions.Find(NodeConditionType.Ready)?.Status is null or ConditionStatus.Unknown;
 
     public async Task<T?> FindAsync<T>(string space, string name) where T : HiveObject, new() =>
         await client.GetAsync(PathOf<T>(space, name), cancellation) is { Code: not 404 } answer ? Read<T>(Demand(answer)) : null;
@@ -57,7 +55,7 @@ internal sealed class VolumeObjects(KubernetesClient client, CancellationToken c
 
     /// <summary>Does nothing if the object is gone, or was replaced by another of its name.</summary>
     /// <param name="atOnce">For a pod: the server does not wait for its node.</param>
-    public async Task DeleteAsync<T>(T known, bool atOnce = false) where T : HiveObject
+    public async Task DeleteAsync(HiveObject known, bool atOnce = false)
     {
         var options = new JsonObject { ["preconditions"] = new JsonObject { ["uid"] = known.Metadata.Uid } };
         if (atOnce) options["gracePeriodSeconds"] = 0;
@@ -74,15 +72,8 @@ internal sealed class VolumeObjects(KubernetesClient client, CancellationToken c
     {
         if (claim.Status.Phase == PersistentVolumeClaimPhase.Pending) return null;
         PersistentVolume volume = await GetAsync<PersistentVolume>("", claim.Spec.VolumeName);
-        if (volume.Spec.ClaimRef?.Uid != claim.Metadata.Uid)
-        {
-            throw new VolumeFailure($"another claim has the volume of {claim.Name}");
-        }
-        return LocalStorage.Owns(volume) && LocalStorage.NodeOf(volume) is not null ? volume : throw Foreign(claim);
+        return BoundClaim.FindMismatch(claim, volume) is { } problem ? throw new VolumeFailure(problem) : volume;
     }
-
-    public static VolumeFailure Foreign(PersistentVolumeClaim claim) =>
-        new($"the claim {claim.Name} is not of the class local, so Hive cannot reach its data. Use the tools of its storage");
 
     /// <param name="otherwise">The message if the time runs out.</param>
     public async Task UntilAsync(Func<Task<bool>> condition, TimeSpan patience, string otherwise)
@@ -98,7 +89,7 @@ internal sealed class VolumeObjects(KubernetesClient client, CancellationToken c
     public static T Read<T>(JsonNode? value) where T : HiveObject, new() =>
         HiveJson.Read<T>(HiveJson.WriteNode(value!)).Value ?? throw new VolumeFailure("the server's answer cannot be read");
 
-    private static string PathOf<T>(T value) where T : HiveObject => PathOf<T>(value.Metadata.Namespace, value.Metadata.Name);
+    private static string PathOf(HiveObject value) => PathOf(KindCatalog.BuiltIn.Of(value), value.Namespace, value.Name);
 
     private Task<ApiAnswer> PatchAsync<T>(T known, JsonObject metadata, (string Key, string? Value)[] notes) where T : HiveObject
     {

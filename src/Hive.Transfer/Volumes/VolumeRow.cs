@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Hive.Objects;
+using Hive.Operations;
 
 namespace Hive.Transfer.Volumes;
 
@@ -47,7 +48,7 @@ internal sealed record VolumeRow(string Namespace, string Claim, string Folder, 
     }
 
     public string[] Cells() =>
-        [.. new[] { Namespace, Claim, Folder, Node, Size(Bytes), State, $"{Expires}", $"{Requested}" }
+        [.. new[] { Namespace, Claim, Folder, Node, ByteSize.Text(Bytes), State, $"{Expires}", $"{Requested}" }
             .Select(cell => cell.Length > 0 ? cell : "-")];
 
     /// <summary>A table has this column only if a volume has the class <c>standby</c>.</summary>
@@ -77,11 +78,4 @@ internal sealed record VolumeRow(string Namespace, string Claim, string Folder, 
         ["state"] = State,
         ["expires"] = Expires?.ToString(),
     };
-
-    public static string Size(long? bytes)
-    {
-        if (bytes is not { } known) return "?";
-        int unit = Math.Clamp((int)long.Log2(Math.Max(known, 1)) / 10, 1, 4);
-        return string.Create(CultureInfo.InvariantCulture, $"{known / Math.Pow(1024, unit):0.#}{" KMGT"[unit]}i");
-    }
 }

@@ -1,6 +1,7 @@
 using Hive.Backups;
 using Hive.Client.Connections;
 using Hive.Configuration;
+using Hive.Operations;
 using Hive.Platform;
 using Hive.Terminal;
 using Hive.Transfer;
@@ -33,7 +34,7 @@ internal static class ErrorEdge
     private static (string? Line, int ExitCode) Explain(Exception failure) => failure switch
     {
         UsageException or ClientProfileException or UserFileException => (failure.Message, CommandContext.Misused),
-        BackupException or VolumeFailure or UpgradeException or RefusalException => (failure.Message, CommandContext.Failed),
+        BackupException or OperationRefusal or UpgradeException or RefusalException => (failure.Message, CommandContext.Failed),
         MountsKeptException or MemberCommandException or ReadFailure => (failure.Message, CommandContext.Failed),
         _ => (FileRefusal.Explain(failure), CommandContext.Misused),
     };

@@ -1,4 +1,5 @@
 using Hive.Objects;
+using Hive.Operations;
 using Hive.Platform;
 using Hive.Transfer.Volumes;
 
@@ -39,7 +40,7 @@ internal static class DataFolders
             .Select(volume => (Path: volume.FullName, Use: DiskCalls.UseOf(volume.FullName)))
             .Where(volume => volume.Use.Inodes > 1).OrderBy(volume => volume.Path, StringComparer.Ordinal).ToArray();
         if (volumes.Length > 0) Console.WriteLine("This deletes these volumes for ever:");
-        foreach ((string path, var use) in volumes) Console.WriteLine(TerminalText.Line($"  {path}: {VolumeRow.Size(use.Bytes)}"));
+        foreach ((string path, var use) in volumes) Console.WriteLine(TerminalText.Line($"  {path}: {ByteSize.Text(use.Bytes)}"));
         return volumes.Length > 0;
     }
 

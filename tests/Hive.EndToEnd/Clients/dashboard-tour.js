@@ -350,6 +350,8 @@ async function draining(admin) {
   await admin.sees('#notice', `${node} is drained`);
   assert.ok(!kubectl('get', 'pods', '-o', 'jsonpath={..nodeName}').includes(node));
   await admin.press('Uncordon');
+  await admin.open('#/upkeep');
+  await admin.sees('main', `drain ${node}`, 'Done');
   await admin.open('#/');
   await admin.sees('.verdict.good', '6 / 6');
 }

@@ -2,6 +2,7 @@ using System.Text;
 using Hive.Backups;
 using Hive.Backups.Restores;
 using Hive.Objects;
+using Hive.Operations;
 using Hive.Tests.Moving;
 using Hive.Transfer.Volumes;
 using Xunit;

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Objects;
 using Hive.TestKit;
+using Hive.Transfer.Operations;
 using Hive.Transfer.Volumes;
 using Xunit;
 

@@ -4,6 +4,7 @@ using Hive.Backups;
 using Hive.Client.Kubernetes;
 using Hive.Objects;
 using Hive.TestKit;
+using Hive.Transfer.Operations;
 using Hive.Transfer.Volumes;
 using Xunit;
 

@@ -1,6 +1,6 @@
 using Hive.Objects;
 using Hive.Objects.Contracts;
-using Hive.Transfer.Volumes;
+using Hive.Operations;
 using Xunit;
 
 namespace Hive.Tests.Volumes;
@@ -54,6 +54,6 @@ public sealed class RollbackTimeTests
     private static SnapshotId? Choose(StandbyRecord record, long unixSeconds)
     {
         var primary = new ReplicaReport { Snapshots = [Base, Left, Final, Newest] };
-        return DataRollback.Choose(record, primary, new Moment(null, DateTimeOffset.FromUnixTimeSeconds(unixSeconds)));
+        return RollbackPlan.Choose(record, primary, new Moment(null, DateTimeOffset.FromUnixTimeSeconds(unixSeconds)));
     }
 }

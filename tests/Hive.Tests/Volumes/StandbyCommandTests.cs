@@ -1,5 +1,6 @@
 using Hive.Objects;
 using Hive.Objects.Contracts;
+using Hive.Operations;
 using Hive.Transfer.Volumes;
 using Xunit;
 
@@ -31,9 +32,9 @@ public sealed class StandbyCommandTests
         StandbyRecord record = StandbyRecord.New("n", 60, default) with { UndoPoints = [new(beforeJob, 1, 5)] };
         Moment revision = new(7, null), time = new(null, DateTimeOffset.FromUnixTimeSeconds(15));
 
-        Assert.Equal(beforeJob, DataRollback.FindDoubt(record, all, revision, beforeDeployment)?.Other);
-        Assert.Equal(beforeDeployment, DataRollback.FindDoubt(record, all, time, beforeJob)?.Other);
-        Assert.Null(DataRollback.FindDoubt(record with { UndoPoints = [] }, all, time, beforeJob));
+        Assert.Equal(beforeJob, RollbackPlan.FindDoubt(record, all, revision, beforeDeployment)?.Other);
+        Assert.Equal(beforeDeployment, RollbackPlan.FindDoubt(record, all, time, beforeJob)?.Other);
+        Assert.Null(RollbackPlan.FindDoubt(record with { UndoPoints = [] }, all, time, beforeJob));
     }
 
     [Theory]
@@ -44,6 +45,6 @@ public sealed class StandbyCommandTests
     {
         var primary = new ReplicaReport { Snapshots = [], IsHeld = isHeld, Current = new(1, 2, 0) };
 
-        Assert.Equal(isDone, StandbyDrain.IsDelivered(primary, new() { Snapshots = [new(1, received, 0)] }));
+        Assert.Equal(isDone, StandbyHandover.IsDelivered(primary, new() { Snapshots = [new(1, received, 0)] }));
     }
 }

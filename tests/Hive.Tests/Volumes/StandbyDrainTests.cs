@@ -4,6 +4,8 @@ using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Objects;
+using Hive.Operations;
+using Hive.Transfer.Operations;
 using Hive.Transfer.Volumes;
 using Xunit;
 
@@ -69,15 +71,13 @@ public sealed class StandbyDrainTests : HttpMessageHandler
             "{'items':[{'spec':{'nodeName':'n1','volumes':[{'name':'v','persistentVolumeClaim':{'claimName':'orders'}}]}}]}");
     }
 
-    /// <summary>Asks twice, as the command's loop may, and returns the only warning.</summary>
+    /// <summary>Returns the only warning.</summary>
     private async Task<string> DrainAsync()
     {
-        List<string> warnings = [];
         using var client = new KubernetesClient(new QueenPool([new Uri("https://127.0.0.1")], this));
-        var drain = new StandbyDrain(client, "n1", warnings.Add, default);
+        StandbyHandover handover = await LocalOperation.AskAsync(client, facts => StandbyHandover.Of(facts, "n1"), default);
 
-        Assert.Empty(await drain.FindUnfinishedAsync());
-        Assert.Empty(await drain.FindUnfinishedAsync());
-        return Assert.Single(warnings);
+        Assert.Empty(handover.Unfinished);
+        return Assert.Single(handover.Warnings);
     }
 }

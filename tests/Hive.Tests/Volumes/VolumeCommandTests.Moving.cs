@@ -1,6 +1,6 @@
 using Hive.Objects;
-using Hive.Terminal;
 using Hive.TestKit;
+using Hive.Transfer.Operations;
 using Hive.Transfer.Volumes;
 using Xunit;
 
@@ -31,7 +31,7 @@ public sealed partial class VolumeCommandTests
         if (step != "begun") await CopyByHandAsync(step);
         if (step == "verified") await _objects.AnnotateAsync(volume, (VolumeMove.Verified, "drone-2"));
 
-        await Move(step).RunAsync("drone-2");
+        (await MoveAsync(step)).Must();
 
         await UntilLogAsync(step, "drone-2", "first\n");
         Assert.False(Directory.Exists(await FolderAsync(step, "drone-1")));
@@ -46,7 +46,7 @@ public sealed partial class VolumeCommandTests
         await _objects.AnnotateAsync(volume, (VolumeMove.StoppedPods, $"resumed@{pod.Metadata.ResourceVersion}"));
         await _objects.DeleteAsync(pod);
 
-        await Move("resumed").RunAsync("drone-2");
+        (await MoveAsync("resumed")).Must();
 
         await UntilLogAsync("resumed", "drone-2", "first\ndrone-2\n");
     }
@@ -58,9 +58,10 @@ public sealed partial class VolumeCommandTests
         await CopyByHandAsync("stale");
         await File.AppendAllTextAsync(Path.Combine(await FolderAsync("stale", "drone-1"), "log"), "later\n");
 
-        Assert.Contains("has another folder", (await Assert.ThrowsAsync<VolumeFailure>(() => Move("stale").RunAsync("drone-2"))).Message);
-        await Move("stale").CancelAsync();
+        ToolResult moved = await MoveAsync("stale");
 
+        Assert.Equal(1, moved.ExitCode);
+        Assert.Contains("has another folder", moved.Error);
         await UntilLogAsync("stale", "drone-1", "first\nlater\n");
         Assert.Null(VolumeMove.TargetOf(await _objects.GetAsync<PersistentVolume>("", volume.Name)));
     }
@@ -71,11 +72,9 @@ public sealed partial class VolumeCommandTests
         await LoadAsync("twice");
         await File.WriteAllBytesAsync(Path.Combine(await FolderAsync("twice", "drone-1"), "large"), new byte[32 << 20]);
 
-        Exception?[] failures = await Task.WhenAll(
-            Record.ExceptionAsync(() => Move("twice").RunAsync("drone-2")), Record.ExceptionAsync(() => Move("twice").RunAsync("drone-2")));
+        ToolResult[] results = await Task.WhenAll(MoveAsync("twice"), MoveAsync("twice"));
 
-        Assert.Contains(null, failures);
-        Assert.All(failures.OfType<Exception>(), failure => Assert.Contains("another command", failure.Message));
+        Assert.All(results, result => result.Must());
         await UntilLogAsync("twice", "drone-2", "first\n");
     }
 
@@ -91,9 +90,10 @@ public sealed partial class VolumeCommandTests
             Spec = (await ClaimAsync("owner")).Spec with { VolumeName = "" },
         });
 
-        VolumeFailure failure = await Assert.ThrowsAsync<VolumeFailure>(() => Move("owner").RunAsync("drone-2"));
+        ToolResult refused = await MoveAsync("owner");
 
-        Assert.Contains("owned would be deleted with the pod", failure.Message);
+        Assert.Equal(1, refused.ExitCode);
+        Assert.Contains("owned would be deleted with the pod", refused.Error);
         Assert.Equal(pod.Metadata.Uid, (await _objects.GetAsync<Pod>("default", "owner")).Metadata.Uid);
     }
 
@@ -106,7 +106,7 @@ public sealed partial class VolumeCommandTests
         Assert.False((await folder.DescribeAsync(CancellationToken.None)).Exists);
     }
 
-    private ClaimMove Move(string claim) => new(two.Client, "default", claim, ConsoleReporter.Instance, CancellationToken.None);
+    private Task<ToolResult> MoveAsync(string claim) => VolumeAsync("move", claim, "--to", "drone-2");
 
     private async Task CopyByHandAsync(string claim)
     {

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Objects;
 using Hive.TestKit;
+using Hive.Transfer.Operations;
 using Hive.Transfer.Volumes;
 using Xunit;
 

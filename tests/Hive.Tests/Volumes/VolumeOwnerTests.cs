@@ -2,6 +2,7 @@ using System.Formats.Tar;
 using Hive.Client.Kubernetes;
 using Hive.Objects;
 using Hive.TestKit;
+using Hive.Transfer.Operations;
 using Hive.Transfer.Volumes;
 using Xunit;
 

@@ -5,6 +5,7 @@ using Hive.Compose;
 using Hive.Objects;
 using Hive.Objects.Yaml;
 using Hive.Platform;
+using Hive.Transfer.Operations;
 using Hive.Transfer.Reading;
 using Hive.Transfer.Volumes;
 

@@ -1,6 +1,8 @@
 using Hive.Client.Kubernetes;
 using Hive.Compose;
 using Hive.Objects;
+using Hive.Operations;
+using Hive.Transfer.Operations;
 using Hive.Transfer.Reading;
 using Hive.Transfer.Volumes;
 

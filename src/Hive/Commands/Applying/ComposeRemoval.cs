@@ -1,5 +1,6 @@
 using Hive.Context;
 using Hive.Objects;
+using Hive.Operations;
 using Hive.Transfer.Reading;
 using Hive.Transfer.Volumes;
 
@@ -45,6 +46,6 @@ internal static class ComposeRemoval
         var grace = TimeSpan.FromSeconds(ObjectReader.TemplateOf(value)?.Spec.TerminationGracePeriodSeconds ?? 0);
         string hint = ShellCommand.Cite($"hive why -n {value.Namespace}");
         return new VolumeObjects(context.Client, cancellation)
-            .UntilAsync(IsGoneAsync, grace + VolumeObjects.Patience, $"{ObjectReader.TitleOf(value)} does not end; {hint} says why");
+            .UntilAsync(IsGoneAsync, grace + OperationLimits.Patience, $"{ObjectReader.TitleOf(value)} does not end; {hint} says why");
     }
 }

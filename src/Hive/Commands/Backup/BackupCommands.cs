@@ -8,6 +8,7 @@ using Hive.Client.Etcd;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Objects;
+using Hive.Operations;
 using Hive.Terminal;
 using Hive.Transfer.Volumes;
 
@@ -25,7 +26,7 @@ internal static class BackupCommands
         VerifyCommand.Create(),
         new Command("restore", "Restore a claim, a namespace, the volumes of a node or the cluster from a backup")
         {
-            ClaimRestore.Create(), NamespaceRestore.Create(), NodeRestoreCommand.Create(), ClusterRestore.Create(),
+            ClaimRestore.Create(), NamespaceRestoreCommand.Create(), NodeRestoreCommand.Create(), ClusterRestore.Create(),
         },
     };
 

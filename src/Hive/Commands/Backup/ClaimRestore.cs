@@ -1,9 +1,11 @@
 using System.CommandLine;
 using Hive.Backups;
 using Hive.Backups.Restores;
+using Hive.Commands.Operations;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Objects;
+using Hive.Operations;
 using Hive.Terminal;
 using Hive.Transfer.Volumes;
 
@@ -42,7 +44,7 @@ internal static class ClaimRestore
         bool replaces = parsed.GetValue(Replace) && claim is { Status.Phase: not PersistentVolumeClaimPhase.Pending };
         bool replacesLost = replaces && claim!.Status.Phase == PersistentVolumeClaimPhase.Lost;
         PersistentVolume? volume = claim is null || replacesLost ? null : await objects.VolumeOfAsync(claim);
-        if (replaces) await ClaimReplacement.CheckUnusedAsync(objects, claim!);
+        if (replaces) await ReplacementPlanner.CheckUnusedAsync(objects, claim!);
         else if (volume is not null && LocalStorage.LackOfData(claim!) is null
             && !await IsEmptyAsync(NodeFolder.Of(context.Client, volume), cancellation))
         {
@@ -58,7 +60,7 @@ internal static class ClaimRestore
             throw new UsageException($"the volume of {saved} had become empty; --backup {former} restores its last data, "
                 + $"and --backup {backup.Id} the empty volume. Nothing was changed");
         }
-        var replacement = new ClaimReplacement(context.Client, backup, copy, cancellation);
+        var planner = new ReplacementPlanner(context.Client, backup, copy, cancellation);
         async Task<string?> ChooseNodeAsync(PersistentVolumeClaim next)
         {
             if (parsed.GetValue(OnNode) is not null || next.Spec.VolumeName.Length > 0) return parsed.GetValue(OnNode);
@@ -67,13 +69,13 @@ internal static class ClaimRestore
             return (await backup.PlaceAsync(context.Client, [request], cancellation)).GetValueOrDefault(request.Claim);
         }
 
-        PersistentVolume? loaded = null;
+        Workflow? workflow = null;
         if (claim is null)
         {
             var state = new SavedState((await backup.ReadStateAsync(cancellation)).Snapshot(), backup.Codec);
             claim = NewClaim(ClaimFacts.Of(state, space).Single(facts => facts.Claim.Name == saved), name, backup);
-            loaded = await replacement.FindLoadedAsync(space, name);
-            if (loaded is null) claim = await objects.CreateAsync(claim);
+            if (await planner.FindLoadedAsync(space, name) is { } loaded) workflow = planner.PlanBinding(claim, loaded);
+            else claim = await objects.CreateAsync(claim);
         }
         else if (replaces)
         {
@@ -83,13 +85,14 @@ internal static class ClaimRestore
                 backup.Reporter.Warn($"the new claim {name} has no owner, unlike the present one");
             }
             claim = NewClaim(present, name, backup);
-            await replacement.CheckAdmittedAsync(claim);
-            loaded = await replacement.LoadAndDeleteAsync(present, await ChooseNodeAsync(claim));
+            await planner.CheckAdmittedAsync(claim);
+            workflow = await planner.PlanAsync(present, claim, await ChooseNodeAsync(claim));
         }
-        if (loaded is null) await backup.LoadAsync(context.Client, copy, claim, await ChooseNodeAsync(claim), cancellation);
-        else await replacement.BindAsync(claim, loaded);
-        new ClaimAccount([RestoredClaim.Loaded(claim, copy)]).Tell(backup.Reporter);
-        return 0;
+        workflow ??= new ClaimLoad(space, name, FileSource.Of(backup.NameOf(copy)), await ChooseNodeAsync(claim), copy.IsRetained());
+        var follower = new OperationFollower(context.Client, cancellation) { Backups = new BackupSteps(context.Client, backup) };
+        int code = await follower.RunAsync(workflow);
+        if (code == 0) new ClaimAccount([RestoredClaim.Loaded(claim, copy)]).Tell(backup.Reporter);
+        return code;
     }
 
     private static PersistentVolumeClaim NewClaim(ClaimFacts model, string name, ChosenBackup backup)

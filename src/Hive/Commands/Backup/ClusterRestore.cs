@@ -9,6 +9,7 @@ using Hive.Context;
 using Hive.Installation;
 using Hive.Local;
 using Hive.Objects;
+using Hive.Operations;
 using Hive.Platform;
 using Hive.Queen;
 using Hive.Store;

@@ -1,9 +1,11 @@
 using System.CommandLine;
 using Hive.Backups;
 using Hive.Backups.Restores;
+using Hive.Commands.Operations;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Objects;
+using Hive.Operations;
 using Hive.Terminal;
 using Hive.Transfer.Volumes;
 
@@ -63,8 +65,9 @@ internal static class NodeRestoreCommand
         if (plan.Groups.Count > 0) Console.WriteLine("The pods will lack all that was written after these copies.");
         if (plan.Groups.Count > 0 && !parsed.GetValue(Yes) && !Ask(plan, node.Name)) return CommandContext.Misused;
 
-        await new NodeRestore(context.Client, backup, node, cancellation).RunAsync(plan, patience);
-        if (plan.Groups.Count + plan.Restored.Count == 0) return 0;
+        var follower = new OperationFollower(context.Client, cancellation) { Backups = new BackupSteps(context.Client, backup) };
+        int code = await follower.RunAsync(plan.ToWorkflow(node.Name, backup, patience));
+        if (code != 0 || plan.Groups.Count + plan.Restored.Count == 0) return code;
         Console.WriteLine(plan.Groups.Count > 0
             ? $"The volumes of {node.Name} are restored, and their pods are ready."
             : $"Nothing was loaded. The volumes of {node.Name} were restored earlier, and their pods are ready.");
@@ -114,6 +117,6 @@ internal static class NodeRestoreCommand
         if (group.IsLoaded) return [space, claim, "loaded", "-", group.Node];
         if (lost.Copy is not { } copy) return [space, claim, "empty", "-", group.Node];
         long age = Math.Max(0, (long)(TimeProvider.System.GetUtcNow().UtcDateTime - copy.Time).TotalSeconds);
-        return [space, claim, copy.IsEmpty ? "empty" : VolumeRow.Size(copy.Bytes), HumanTime.Short(age), group.Node];
+        return [space, claim, copy.IsEmpty ? "empty" : ByteSize.Text(copy.Bytes), HumanTime.Short(age), group.Node];
     }
 }

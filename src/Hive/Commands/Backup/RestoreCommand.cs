@@ -9,6 +9,7 @@ using Hive.Configuration;
 using Hive.Context;
 using Hive.Etcd.Import;
 using Hive.Objects;
+using Hive.Operations;
 using Hive.Queen;
 using Hive.Store;
 using Hive.Terminal;

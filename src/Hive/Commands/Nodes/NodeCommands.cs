@@ -6,7 +6,9 @@ using Hive.Client.Etcd;
 using Hive.Client.Kubernetes;
 using Hive.Context;
 using Hive.Diagnoses;
+using Hive.Operations;
 using Hive.Terminal;
+using Hive.Transfer.Operations;
 using Hive.Transfer.Volumes;
 
 namespace Hive.Commands.Nodes;
@@ -55,7 +57,7 @@ internal static class NodeCommands
             if (isReady)
             {
                 await StopPodsAsync(context, node, limit, cancellation);
-                await new StandbyDrain(context.Client, node, ConsoleReporter.Instance.Warn, cancellation).AwaitAsync(limit);
+                await AwaitStandbysAsync(context, node, limit, cancellation);
             }
             BackupHealth? backups = await ReadBackupsAsync(context, cancellation);
             string? WayBack(string[] claims) => RestoreAdvice.For(node, claims, backups, TimeProvider.System.GetUtcNow());
@@ -75,6 +77,24 @@ internal static class NodeCommands
         return command;
     }
 
+    /// <exception cref="VolumeFailure">A volume still needs the node after this time.</exception>
+    private static async Task AwaitStandbysAsync(CommandContext context, string node, TimeSpan timeout, CancellationToken cancellation)
+    {
+        long begun = Stopwatch.GetTimestamp();
+        HashSet<string> told = [];
+        while (true)
+        {
+            var handover = await LocalOperation.AskAsync(context.Client, facts => StandbyHandover.Of(facts, node), cancellation);
+            foreach (string warning in handover.Warnings.Where(told.Add)) ConsoleReporter.Instance.Warn(warning);
+            if (handover.Unfinished is not [var work, ..]) return;
+            if (Stopwatch.GetElapsedTime(begun) >= timeout)
+            {
+                throw new VolumeFailure($"{node} is only cordoned, because {work}. Repeat this command, or switch it off to accept a loss");
+            }
+            await Task.Delay(Poll, TimeProvider.System, cancellation);
+        }
+    }
+
     /// <summary>Returns null if no backup was stored. For a user who cannot read the store, the ages are unknown.</summary>
     private static async Task<BackupHealth?> ReadBackupsAsync(CommandContext context, CancellationToken cancellation)
     {
@@ -87,10 +107,8 @@ internal static class NodeCommands
 
     private static string RemovalOf(string node) => $"/hive/v1/drones/{Uri.EscapeDataString(node)}/remove";
 
-    public static string PodsOf(string node) => $"/api/v1/pods?fieldSelector={Uri.EscapeDataString("spec.nodeName=" + node)}";
-
     private static async Task<bool> HasPodsAsync(CommandContext context, string node, CancellationToken cancellation) =>
-        (await context.Client.GetAsync(PodsOf(node), cancellation)).Body?["items"] is JsonArray { Count: > 0 };
+        (await context.Client.GetAsync(VolumeObjects.PathOfPodsOn(node), cancellation)).Body?["items"] is JsonArray { Count: > 0 };
 
     private static bool IsReady(JsonObject? node) =>
         (node?["status"]?["conditions"] as JsonArray)?.Any(
@@ -106,7 +124,7 @@ internal static class NodeCommands
         var asked = new HashSet<string>(StringComparer.Ordinal);
         while (true)
         {
-            ApiAnswer list = await context.Client.GetAsync(PodsOf(node), cancellation);
+            ApiAnswer list = await context.Client.GetAsync(VolumeObjects.PathOfPodsOn(node), cancellation);
             JsonNode[] left = [.. (list.Body?["items"] as JsonArray ?? []).OfType<JsonNode>()];
             if (list.Ok && left.Length == 0) return;
             foreach (JsonNode pod in left)

@@ -1,7 +1,9 @@
+using Hive.Commands.Operations;
 using Hive.Commands.Volumes;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Objects;
+using Hive.Operations;
 using Hive.Terminal;
 using Hive.Transfer.Copying;
 using Hive.Transfer.Volumes;
@@ -16,49 +18,52 @@ namespace Hive.Commands.TimeTravel;
 /// <param name="hasMoment">True if the user has given <c>--to</c>.</param>
 internal sealed class DataUndo(CommandContext context, string[] only, bool hasMoment, CancellationToken cancellation)
 {
-    /// <summary>Restores the objects and stops the newer program first, so that it never runs on the older files.</summary>
     public async Task<int> RunAsync(UndoDialog dialog, CopyPlan plan, IReadOnlyList<RollbackTarget> targets)
     {
         Moment moment = targets.Select(target => target.Moment).MinBy(one => one.Revision);
-        List<DataRollback> rollbacks = await PlanAsync(targets, moment);
+        List<RollbackPlan> rollbacks = await PlanAsync(targets, moment);
         rollbacks.ForEach(Show);
         if (dialog.IsDryRun) return await dialog.RunAsync(context, plan, cancellation);
         if (!dialog.Yes && !Confirmation.Ask("Take these files back, after the objects?", "nothing was restored"))
         {
             return CommandContext.Misused;
         }
-        dialog = dialog with { BeforeWrites = () => Task.WhenAll(rollbacks.Select(rollback => rollback.AnnounceAsync(moment))) };
-        int code = await dialog.RunAsync(context, plan, cancellation);
-        try
+
+        CopyPlan? agreed = null;
+        int code = await dialog.RunAsync(plan, changes =>
         {
-            if (code != 0) return code;
-            await StopUndoneVersionsAsync(plan);
-            await Task.WhenAll(rollbacks.Select(rollback => rollback.RunAsync()));
-            return 0;
-        }
-        finally
+            agreed = changes;
+            return Task.FromResult(0);
+        });
+        string space = rollbacks[0].Namespace;
+        RollbackGoal[] goals = [.. rollbacks.Select(rollback => rollback.Goal)];
+        if (code != 0)
         {
-            foreach (DataRollback left in rollbacks.Where(rollback => !rollback.IsDone))
-            {
-                Console.WriteLine($"! claim {left.Claim.Name}: {left.DescribeUnfinished()}");
-            }
+            foreach (RollbackGoal goal in goals) Console.WriteLine(FileRollback.DescribeUnfinished(space, goal));
+            return code;
         }
+        string to = moment.Time is { } time ? $"{time.UtcDateTime:O}" : $"{moment.Revision}";
+        var objects = new ObjectUndo(to, HasChanges: agreed is not null, [.. WorkloadsOf(plan)]);
+        var follower = new OperationFollower(context.Client, cancellation) { Plan = agreed };
+        return await follower.RunAsync(new FileRollback(space, goals, objects));
     }
 
-    private static void Show(DataRollback rollback)
+    private static void Show(RollbackPlan plan)
     {
-        StandbyCommands.Show(rollback);
-        if (rollback.Doubt is not var (reason, other)) return;
-        Console.WriteLine($"! claim {rollback.Claim.Name}: {reason}. For the files of {other.Taken}: {rollback.CommandFor(other)}");
+        StandbyCommands.Show(plan);
+        if (plan.Doubt is not var (reason, other)) return;
+        string command = FileRollback.CommandFor(plan.Namespace, plan.Goal.Claim, other);
+        Console.WriteLine($"! claim {plan.Goal.Claim}: {reason}. For the files of {other.Taken}: {command}");
     }
 
     /// <summary>Also covers unchanged objects, which an interrupted command may have restored.</summary>
-    private Task StopUndoneVersionsAsync(CopyPlan plan) => Task.WhenAll(
+    private static IEnumerable<UndoneWorkload> WorkloadsOf(CopyPlan plan) =>
         from step in plan.Steps
         where step.Action is CopyAction.Replace or CopyAction.Keep
-        select new UndoneVersions(context.Client, step.Object, ConsoleReporter.Instance, cancellation).StopAsync());
+        where step.Object.Type is "Deployment.apps" or "StatefulSet.apps" or "DaemonSet.apps"
+        select new UndoneWorkload(step.Object.Kind, step.Object.Name);
 
-    private async Task<List<DataRollback>> PlanAsync(IReadOnlyList<RollbackTarget> targets, Moment moment)
+    private async Task<List<RollbackPlan>> PlanAsync(IReadOnlyList<RollbackTarget> targets, Moment moment)
     {
         string[] spaces = [.. targets.Select(target => target.Key.IsNamespace ? target.Key.Name : target.Key.Namespace).Distinct()];
         if (spaces is not [{ Length: > 0 } space]) throw new UsageException("--with-data needs objects of one namespace");
@@ -69,22 +74,22 @@ internal sealed class DataUndo(CommandContext context, string[] only, bool hasMo
         {
             throw new UsageException($"there is no claim {unknown} in {space}");
         }
-        List<DataRollback> rollbacks = [];
+        List<RollbackPlan> rollbacks = [];
         IEnumerable<PersistentVolumeClaim> bound = claims.Where(claim => claim.Status.Phase == PersistentVolumeClaimPhase.Bound);
 
         // The chosen claims come first, because they take their partners with them.
         foreach (PersistentVolumeClaim claim in bound.OrderByDescending(claim => only.Contains(claim.Name)))
         {
             if (rollbacks.Any(rollback => rollback.Partners.Contains(claim.Name))) continue;
-            bool hasSnapshots = StandbyStorage.Owns(await objects.GetAsync<PersistentVolume>("", claim.Spec.VolumeName));
+            var present = new BoundClaim(claim, await objects.GetAsync<PersistentVolume>("", claim.Spec.VolumeName));
+            bool hasSnapshots = StandbyStorage.Owns(present.Volume);
             if (only.Length > 0 ? !only.Contains(claim.Name) : !hasSnapshots)
             {
                 Console.WriteLine($"! claim {claim.Name}: its files stay{(hasSnapshots ? "" : ", because it has no snapshots")}");
                 continue;
             }
-            var standby = new StandbyClaim(context.Client, space, claim.Name, ConsoleReporter.Instance, cancellation);
-            if (!hasMoment) await DataRollback.DemandNonePendingAsync(standby);
-            rollbacks.Add(await DataRollback.PlanAsync(standby, moment));
+            if (!hasMoment && RollbackPlan.FindUnfinished(present) is { } unfinished) throw new VolumeFailure(unfinished);
+            rollbacks.Add(await StandbyCommands.PlanRollbackAsync(context, space, claim.Name, (moment, null), cancellation));
         }
         return rollbacks.Count > 0
             ? rollbacks

@@ -2,6 +2,7 @@ using Hive.Context;
 using Hive.Terminal;
 using Hive.Timeline;
 using Hive.Transfer.Copying;
+using static Hive.Transfer.Copying.CopyReport;
 
 namespace Hive.Commands.TimeTravel;
 
@@ -10,15 +11,16 @@ namespace Hive.Commands.TimeTravel;
 /// <param name="NewVolumes">A claim whose former volume is gone may get an empty one.</param>
 internal sealed record UndoDialog(bool IsDryRun, bool Yes, bool NewVolumes)
 {
-    /// <summary>Runs after the user's consent, and before the first write.</summary>
-    public Func<Task>? BeforeWrites { get; init; }
-
     public static string Question(int restorations, int deletions) =>
         deletions == 0 ? $"Restore {Count(restorations)}?"
         : restorations == 0 ? $"Delete {Count(deletions)}?"
         : $"Restore {Count(restorations)} and delete {deletions}?";
 
-    public async Task<int> RunAsync(CommandContext context, CopyPlan plan, CancellationToken cancellation)
+    public Task<int> RunAsync(CommandContext context, CopyPlan plan, CancellationToken cancellation) =>
+        RunAsync(plan, agreed => WriteAsync(context, agreed, cancellation));
+
+    /// <param name="write">Gets the plan after the user's consent, if it has changes. Returns the exit code.</param>
+    public async Task<int> RunAsync(CopyPlan plan, Func<CopyPlan, Task<int>> write)
     {
         PlanPreview.Write(Console.Out, plan);
         int verdict = plan.Steps.Any(step => step.Action == CopyAction.Refuse) ? CommandContext.Failed : 0;
@@ -42,29 +44,17 @@ internal sealed record UndoDialog(bool IsDryRun, bool Yes, bool NewVolumes)
             if (changes.All(step => step.Action is CopyAction.Create or CopyAction.Finish)) plan = PlanPreview.AskForRights(plan);
             else if (!Confirmation.Ask(Question(restorations, deletions), "nothing was restored")) return CommandContext.Misused;
         }
-        if (BeforeWrites is not null) await BeforeWrites();
+        return await write(plan);
+    }
+
+    private static async Task<int> WriteAsync(CommandContext context, CopyPlan plan, CancellationToken cancellation)
+    {
         IReadOnlyList<CopyResult> results;
         using (var progress = new CountProgress("restored", "objects"))
         {
             results = await ObjectCopier.RunAsync(context.Client, plan, new() { Progress = progress.Tell }, cancellation);
         }
-        return Report([.. results.IntersectBy(changes.Select(step => step.Object.Key), result => result.Object.Key)])
-            ? verdict
-            : CommandContext.Failed;
-    }
-
-    /// <summary>Returns true if all steps were done.</summary>
-    private static bool Report(CopyResult[] results)
-    {
-        static bool HasFailed(CopyResult result) => result.Outcome is CopyOutcome.Differs or CopyOutcome.Waits or CopyOutcome.Failed;
-        foreach (CopyResult result in results.Where(result => result.Note.Length > 0))
-        {
-            Console.WriteLine($"! {result.Object.Title}: {(HasFailed(result) ? "not restored: " : "")}{result.Note}");
-        }
-        int deleted = results.Count(result => result.Outcome == CopyOutcome.Deleted), failed = results.Count(HasFailed);
-        Console.WriteLine(
-            $"{Count(results.Length - deleted - failed)} restored{Further(deleted, "deleted")}{Further(failed, "not changed")}.");
-        return failed == 0;
+        return TellUndo(plan, results, ConsoleReporter.Instance) == 0 ? 0 : CommandContext.Failed;
     }
 
     /// <summary>Helm does not know of a rollback that leaves its records alone.</summary>
@@ -77,10 +67,6 @@ internal sealed record UndoDialog(bool IsDryRun, bool Yes, bool NewVolumes)
             Console.WriteLine(HelmRelease.Reminder(release));
         }
     }
-
-    private static string Count(int objects) => $"{objects} object{(objects == 1 ? "" : "s")}";
-
-    private static string Further(int count, string what) => count > 0 ? $", {count} {what}" : "";
 
     /// <summary>Names each claim whose data cannot be had back.</summary>
     private bool AcceptsLostVolumes(CopyStep[] changes)

@@ -7,6 +7,7 @@ using Hive.Configuration;
 using Hive.Context;
 using Hive.Platform;
 using Hive.Terminal;
+using Hive.Transfer.Operations;
 using Hive.Transfer.Volumes;
 
 namespace Hive.Commands.Volumes;

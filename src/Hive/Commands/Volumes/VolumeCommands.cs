@@ -1,9 +1,12 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Hive.Commands.Operations;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Objects;
+using Hive.Operations;
 using Hive.Terminal;
+using Hive.Transfer.Operations;
 using Hive.Transfer.Volumes;
 
 namespace Hive.Commands.Volumes;
@@ -55,23 +58,24 @@ internal static class VolumeCommands
         {
             Claim, CommandContext.Namespace, to, cancel,
         };
-        command.SetAction((parsed, cancellation) => RunAsync(parsed, async context =>
+        command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
             string? node = parsed.GetValue(to);
             if (parsed.GetValue(cancel) == node is not null) throw new UsageException("give either --to NODE or --cancel");
-            StandbyClaim claim = StandbyCommands.ClaimOf(context, parsed, cancellation);
-            (_, PersistentVolume volume) = await claim.ReadAsync();
-            if (StandbyStorage.Owns(volume) && VolumeMove.TargetOf(volume) is null)
-            {
-                var standby = new StandbyMove(claim);
-                await (node is null ? standby.CancelAsync() : standby.MoveAsync(node));
-                return;
-            }
-            var move = new ClaimMove(
-                context.Client, context.NamespaceOf(parsed), parsed.GetValue(Claim)!, ConsoleReporter.Instance, cancellation);
-            await (node is null ? move.CancelAsync() : move.RunAsync(node));
+            BoundClaim bound = await AskAsync(context, parsed, (_, claim) => claim, cancellation);
+            var request = new OperationRequest(MoveOf(bound, node), Cancels: node is null);
+            return await new OperationFollower(context.Client, cancellation).RunAsync(request);
         }));
         return command;
+    }
+
+    /// <param name="node">Null stands for the target of the move that is under way.</param>
+    private static Workflow MoveOf(BoundClaim bound, string? node)
+    {
+        (string space, string name) = (bound.Claim.Namespace, bound.Claim.Name);
+        string? marked = VolumeMove.TargetOf(bound.Volume);
+        node ??= marked ?? bound.Standby?.Target ?? throw new VolumeFailure($"{name} is not being moved");
+        return bound.Standby is not null && marked is null ? new StandbyMove(space, name, node) : new ClaimMove(space, name, node);
     }
 
     private static Command Restore()
@@ -118,6 +122,14 @@ internal static class VolumeCommands
             return 0;
         }));
         return command;
+    }
+
+    /// <summary>Evaluates a function of the claim that the command names.</summary>
+    public static Task<T> AskAsync<T>(
+        CommandContext context, ParseResult parsed, Func<Facts, BoundClaim, T> decide, CancellationToken cancellation)
+    {
+        (string space, string name) = (context.NamespaceOf(parsed), parsed.GetRequiredValue(Claim));
+        return LocalOperation.AskAsync(context.Client, facts => decide(facts, BoundClaim.Get(facts, space, name)), cancellation);
     }
 
     public static Task<int> RunAsync(ParseResult parsed, Func<CommandContext, Task> work) =>

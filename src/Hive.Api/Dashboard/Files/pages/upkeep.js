@@ -4,9 +4,10 @@ import { amount, bytes, cores } from '../charts.js';
 import { listOf } from '../diagnoses.js';
 import { make } from '../dom.js';
 import { age } from '../live.js';
+import { readOperations, tableOf } from '../operations.js';
 import { count, grid, keepFresh, linkOf, pairs, soft } from '../parts.js';
 
-const FACTS = '/hive/v1/facts', ASK_EVERY = 15000, DAY = 86400000;
+const FACTS = '/hive/v1/facts', ASK_EVERY = 15000, OPERATIONS_EVERY = 3000, DAY = 86400000;
 
 /** @param {number} seconds */
 const lengthOf = seconds => age(new Date(0).toISOString(), seconds * 1000);
@@ -62,12 +63,13 @@ function capacityOf([nodes, metrics]) {
 export async function upkeep(content, words, signal) {
   content.append(make('h1', {}, 'Upkeep'));
   if (time.at) return content.append(soft('Backups, capacity, disks and certificates are shown only for the present.'));
-  const troubles = make('div'), capacity = make('div'), facts = make('div'), opened = new Set();
-  content.append(troubles, make('h2', {}, 'Capacity'), capacity, facts);
+  const troubles = make('div'), operations = make('div'), capacity = make('div'), facts = make('div'), opened = new Set();
+  content.append(troubles, operations, make('h2', {}, 'Capacity'), capacity, facts);
   const ofCluster = async () => (await get('/hive/v1/why', { signal })).diagnoses.filter((/** @type {any} */ one) => !one.object.namespace);
   const ofNodes = () => Promise.all([listIfAllowed('', 'nodes', ''), source.isCurrent ? listIfAllowed('metrics.k8s.io', 'nodes', '') : []]);
   await Promise.all([
     keepFresh(troubles, ASK_EVERY, signal, ofCluster, diagnoses => listOf(diagnoses, opened, true)),
+    keepFresh(operations, OPERATIONS_EVERY, signal, () => readOperations(signal), tableOf),
     keepFresh(capacity, ASK_EVERY, signal, ofNodes, capacityOf),
     keepFresh(facts, ASK_EVERY, signal, async () => await mayGet('/hive/v1/queens') && get(FACTS, { signal }), known => known
       ? [make('h2', {}, 'Backups'), backupsOf(known), make('h2', {}, 'Disks'), disksOf(known),

@@ -1,0 +1,86 @@
+namespace Hive.Operations;
+
+/// <summary>Tells whether a drained node can be switched off without a loss in its volumes of the class <c>standby</c>.</summary>
+public sealed class StandbyHandover
+{
+    private readonly Facts _facts;
+    private readonly string _node;
+    private readonly List<string> _unfinished = [];
+    private readonly List<string> _warnings = [];
+
+    private StandbyHandover(Facts facts, string node) => (_facts, _node) = (facts, node);
+
+    /// <summary>Describes each volume that still needs the node.</summary>
+    public IReadOnlyList<string> Unfinished => _unfinished;
+
+    /// <summary>The risks that waiting does not end.</summary>
+    public IReadOnlyList<string> Warnings => _warnings;
+
+    public static StandbyHandover Of(Facts facts, string node)
+    {
+        var handover = new StandbyHandover(facts, node);
+        foreach (PersistentVolume volume in handover.ListVolumes()) handover.Examine(volume);
+        return handover;
+    }
+
+    /// <summary>True if the pods have let go of the volume, and the standby has their last write.</summary>
+    public static bool IsDelivered(ReplicaReport? primary, ReplicaReport? standby) =>
+        primary is { IsHeld: false, Current: { } last } && standby?.Snapshots.Contains(last) == true;
+
+    private PersistentVolume[] ListVolumes()
+    {
+        try
+        {
+            Node present = _facts.Get<Node>("", _node);
+            bool canSend = StandbyStorage.CanHold(present) && !NodeReadiness.IsSilent(present);
+            return canSend ? _facts.List<PersistentVolume>() : [];
+        }
+        catch (OperationRefusal refusal)
+            when (refusal.Code == OperationRefusal.Forbidden && _facts.Mutant != OperationMutant.DrainNeedsMoreRights)
+        {
+            // The rights to cordon and to evict are enough for a drain.
+            _warnings.Add($"this command cannot wait for volumes of the class standby: {refusal.Message}. "
+                + $"If {_node} has any, their last writes may be only on its disk");
+            return [];
+        }
+    }
+
+    private void Examine(PersistentVolume volume)
+    {
+        if (StandbyStorage.RecordOf(volume) is not { IsStarted: true } record || record.Primary != _node) return;
+        if (volume is not { Status.Phase: PersistentVolumePhase.Bound, Spec.ClaimRef: { } claim }) return;
+        if (FindWork(volume, claim, record) is { } work) _unfinished.Add($"the claim {claim.Namespace}/{claim.Name} {work}");
+    }
+
+    private string? FindWork(PersistentVolume volume, ObjectReference claim, StandbyRecord record)
+    {
+        string name = $"{claim.Namespace}/{claim.Name}";
+        if (record.Standby is null)
+        {
+            string cause = record.Problem?.Text ?? "none is chosen yet";
+            _warnings.Add($"the claim {name} has no standby ({cause}), so its data stays on {_node} alone");
+            return null;
+        }
+        if (record.Change is { } change) return change.Describe();
+        Pod[] users = _facts.UsersOf(_facts.Get<PersistentVolumeClaim>(claim.Namespace, claim.Name));
+
+        // A drain leaves the pods of DaemonSets, which go on writing.
+        if (users.Any(pod => pod.Spec.NodeName == _node && pod.Metadata.DeletionTimestamp is null))
+        {
+            _warnings.Add($"a pod on {_node} still uses the claim {name}, so the standby may lack its last writes");
+            return null;
+        }
+        bool willMove = users.Length > 0 && record.Problem is null;
+        if (willMove) return "is being moved";
+
+        bool isDelivered = IsDelivered(TryAsk(volume, _node), TryAsk(volume, record.Standby));
+        return isDelivered ? null : $"has writes that {record.Standby} has not confirmed";
+    }
+
+    private ReplicaReport? TryAsk(PersistentVolume volume, string holder)
+    {
+        string folder = LocalStorage.FolderOf(volume)!;
+        bool isAnswered = _facts.RefusalOf(new Question.Replica(folder, holder)) is null;
+        return isAnswered ? _facts.AskForReplica(folder, holder).Replica : null;
+    }
+}

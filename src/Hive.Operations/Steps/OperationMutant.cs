@@ -1,0 +1,22 @@
+namespace Hive.Operations;
+
+/// <summary>Known bugs that the simulator must find.</summary>
+public enum OperationMutant
+{
+    None,
+
+    /// <summary>A pod without a controller is deleted before its volume lists it.</summary>
+    BarePodIsNotListed,
+
+    /// <summary>A pod without a controller is deleted although its successor would be refused.</summary>
+    SuccessorIsNotTried,
+
+    /// <summary>A move copies the files while a container still writes them.</summary>
+    CopyIgnoresWriter,
+
+    /// <summary>A move that is cancelled or gives up leaves its hold on the claim.</summary>
+    HoldIsKept,
+
+    /// <summary>A drain fails for a role that may only cordon and evict.</summary>
+    DrainNeedsMoreRights,
+}
