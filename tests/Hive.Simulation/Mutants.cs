@@ -194,6 +194,13 @@ internal enum Mutant
     OnlyKnownNodesAreGuarded,
     LostSettingsEndEncryption,
     UnguardedNodeConnectsPods,
+
+    // The scenario "operations".
+    BarePodIsNotListed,
+    SuccessorIsNotTried,
+    CopyIgnoresWriter,
+    HoldIsKept,
+    DrainNeedsMoreRights,
 }
 
 /// <summary>Implements the mutants of the shell.</summary>
@@ -207,6 +214,7 @@ internal static class Mutations
         Mutant.RollbackGoesUnnoticed => Scenario.Machines,
         Mutant.StallGoesUnnoticed => Scenario.Stalls,
         >= Mutant.SessionsExpireByLogTime and <= Mutant.NewLeaderShortensSessions => Scenario.Sessions,
+        >= Mutant.BarePodIsNotListed => Scenario.Operations,
         >= Mutant.RoutesEndWithTheDevice => Scenario.Encryption,
         >= Mutant.HolderNeverYields => Scenario.Addresses,
         >= Mutant.FencedWriterSurvives => Scenario.Standby,

@@ -40,6 +40,9 @@ internal enum Scenario
 
     /// <summary>The guards of one node's encrypted network, on a twin of its kernel.</summary>
     Encryption,
+
+    /// <summary>The leader of <see cref="Pods"/> drains nodes and moves claims of the class <c>local</c>.</summary>
+    Operations,
 }
 
 /// <summary>The options of a run.</summary>
@@ -102,6 +105,7 @@ internal static class Run
             Scenario.Stalls => new StallsRun(options),
             Scenario.Addresses => new Addresses.AddressesRun(options),
             Scenario.Encryption => new Encryption.EncryptionRun(options),
+            Scenario.Operations => new Operations.OperationsRun(options),
             _ => new QueensRun(options),
         };
         try

@@ -1,0 +1,70 @@
+using System.Collections.Immutable;
+using Hive.Features.Volumes;
+using Hive.Objects;
+using Hive.Operations;
+using Hive.Simulation.Pods;
+using Hive.Simulation.Pods.Drones;
+using Hive.Simulation.World;
+
+namespace Hive.Simulation.Operations;
+
+/// <summary>The drones' answers about folders. A folder's digest is its set of rows.</summary>
+internal sealed class SimFolders(PodsWorld world, SimRandom random)
+{
+    private const int Refused = 422;
+    private const int Unreachable = 502;
+
+    private static readonly TimeSpan LongestTrip = TimeSpan.FromMilliseconds(30);
+
+    public async Task<FolderFacts> DescribeAsync(string folder, string node)
+    {
+        SimDrone drone = await ReachAsync(node);
+        ImmutableHashSet<string>? rows = drone.Disk.Claims.Rows.GetValueOrDefault(folder);
+        string? pod = drone.Process!.Holders.OfFolder(folder);
+        return new FolderFacts(folder, rows is not null, rows is null or { IsEmpty: true }, rows?.Count ?? 0, pod) { FreeBytes = 1L << 30 };
+    }
+
+    /// <summary>An interrupted copy may still arrive, because the target learns of the interruption late.</summary>
+    public async Task CopyAsync(Step.CopyFolder step, CancellationToken cancellation)
+    {
+        ImmutableHashSet<string> digest = await ReadAsync(step.Folder, step.From);
+        await world.Time.After(random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(random.Pick([10, 300, 5000]))));
+        if (random.OneIn(2)) cancellation.ThrowIfCancellationRequested();
+
+        ImmutableHashSet<string> archive = await ReadAsync(step.Folder, step.From);
+        Dictionary<string, ImmutableHashSet<string>> target = (await ReachAsync(step.To)).Disk.Claims.Rows;
+        if (target.GetValueOrDefault(step.Folder) is { IsEmpty: false } present)
+        {
+            if (!present.SetEquals(digest)) throw ClaimMove.InTheWay(step.Folder, step.To);
+            return;
+        }
+        if (!archive.SetEquals(digest)) throw new OperationRefusal("the files have changed") { Code = Refused };
+        target[step.Folder] = archive;
+    }
+
+    public async Task RemoveAsync(string folder, string node)
+    {
+        bool isUsed = world.Witness.View.All<PersistentVolume>().Any(volume => VolumeEndpoint.Uses(volume.Value, folder, node));
+        if (isUsed) throw new OperationRefusal("a volume has the folder") { Code = OperationRefusal.Conflict };
+
+        SimDrone drone = await ReachAsync(node);
+        if (drone.Process!.Holders.OfFolder(folder) is { } pod)
+        {
+            throw new OperationRefusal($"the pod {pod} uses {folder}") { Code = OperationRefusal.Conflict };
+        }
+        drone.Disk.Claims.Rows.Remove(folder);
+        world.Data.Check();
+    }
+
+    private async Task<ImmutableHashSet<string>> ReadAsync(string folder, string node) =>
+        (await ReachAsync(node)).Disk.Claims.Rows.GetValueOrDefault(folder)
+            ?? throw new OperationRefusal($"{node} has no folder {folder}") { Code = Refused };
+
+    private async Task<SimDrone> ReachAsync(string node)
+    {
+        await world.Time.After(random.Between(TimeSpan.Zero, LongestTrip));
+        SimDrone drone = world.Drones.Single(one => one.Name == node);
+        bool answers = drone is { IsCutOff: false, Process.Scheduler.IsFrozen: false };
+        return answers ? drone : throw new OperationRefusal($"drone {node} does not answer") { Code = Unreachable };
+    }
+}
