@@ -13,6 +13,7 @@ internal sealed class Owner(Rack rack, Action<string> say) : IDisposable
     private static readonly string Example = Path.Combine(Tool.Repository, "examples", "shop");
     private readonly DirectoryInfo _home = Directory.CreateTempSubdirectory("hive-shop-");
     private int _built;
+    private int _operations;
 
     public Rack Rack => rack;
 
@@ -83,9 +84,11 @@ internal sealed class Owner(Rack rack, Action<string> say) : IDisposable
         foreach (Machine machine in rack.Machines) (await TypeAsync("node", "uncordon", machine.Node)).Must();
     }
 
+    /// <summary>The terminal dies in two of three commands that begin an operation. The result must be the same.</summary>
     public async Task<ToolResult> TypeAsync(params string[] words)
     {
-        ToolResult result = await rack.HiveAsync(words, Tool.Timeout);
+        bool dies = DyingTerminal.BeginsOperation(words) && ++_operations % 3 != 0;
+        ToolResult result = await (dies ? DyingTerminal.TypeAsync(rack, words, say) : rack.HiveAsync(words, Tool.Timeout));
         say($"hive {string.Join(' ', words)}: exit code {result.ExitCode}");
         return result;
     }

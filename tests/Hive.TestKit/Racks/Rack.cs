@@ -193,8 +193,13 @@ public sealed partial class Rack(RackOptions options, Action<string> say) : IAsy
 
     public Task<ToolResult> HiveAsync(params string[] arguments) => HiveAsync(arguments, CommandLimit);
 
-    public Task<ToolResult> HiveAsync(string[] arguments, TimeSpan timeout) => Tool.RunAsync("nsenter",
-        [$"--net={Site.Place(Site.Client)}", options.Client ?? options.Program, .. arguments, "--profile", Profile], timeout: timeout);
+    public Task<ToolResult> HiveAsync(string[] arguments, TimeSpan timeout) =>
+        Tool.RunAsync("nsenter", AsClient(arguments), timeout: timeout);
+
+    public System.Diagnostics.Process StartHive(string[] arguments) => Tool.Start("nsenter", AsClient(arguments));
+
+    private string[] AsClient(string[] arguments) =>
+        [$"--net={Site.Place(Site.Client)}", options.Client ?? options.Program, .. arguments, "--profile", Profile];
 
     public Task<ToolResult> KubectlAsync(string? input, params string[] arguments) => Tool.RunAsync("nsenter",
         [$"--net={Site.Place(Site.Client)}", "kubectl", "--kubeconfig", Path.Combine(_folder, "first", "kubeconfig"),
