@@ -42,6 +42,7 @@ internal sealed class ApiComposition : IAsyncDisposable
         _branches = new BranchTable(queen, _server.OptionsOfCopies);
         _features = new FeatureRegistry
         {
+            Branches = _branches,
             Sights = new NodeSights(Storage, Time),
             LaterEpochs = new LaterEpochs(Time),
             Timeline = new TimelineReader(options.Timeline, options.Storage),
@@ -124,9 +125,6 @@ internal sealed class ApiComposition : IAsyncDisposable
         new EncryptionEndpoint(Queen, Options.Storage, Options.KeyFile, new SecretRewriter(Store, Options.Storage), Options.Timeline),
         new SettingsEndpoint(Store, Storage, _server.Served, Limits, ServiceRange.Dns(Options.ServiceRanges.Primary)),
         new TaskEndpoint(Queen, Store, Limits, Time),
-        .. Options.Rehearsals is { } rehearsals
-            ? [new BranchEndpoint(Queen, Store, _branches, rehearsals, _server.Authorizer, _features.Sights, Options)]
-            : Array.Empty<IEndpoint>(),
     ];
 
     /// <summary>The last one answers all remaining paths below <c>/hive/v1</c>.</summary>

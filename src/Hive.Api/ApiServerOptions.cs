@@ -4,12 +4,12 @@ using System.Security.Cryptography;
 using Hive.Api.Auditing;
 using Hive.Api.Authentication;
 using Hive.Api.Branches;
-using Hive.Api.Encryption;
 using Hive.Api.History;
 using Hive.Api.Http;
 using Hive.Api.Queens;
 using Hive.Api.Webhooks;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Platform;
 using Hive.Platform.Certificates;
 using Hive.Platform.Loops;
@@ -93,7 +93,7 @@ public sealed record ApiServerOptions
     public DecodedObjects? Objects { get; init; }
 
     /// <summary>The file with this queen's encryption keys. Null: they cannot be changed.</summary>
-    public EncryptionKeyFile? KeyFile { get; init; }
+    public IEncryptionKeyFile? KeyFile { get; init; }
 
     /// <summary>This queen's timeline. Null for none. Its owner starts and stops it.</summary>
     public TimelineKeeper? Timeline { get; init; }

@@ -1,3 +1,4 @@
+using Hive.Api.Branches;
 using Hive.Api.Drones;
 using Hive.Api.History;
 using Hive.Api.Http;
@@ -10,6 +11,8 @@ namespace Hive.Api;
 /// <summary>Collects what <see cref="FeatureSet"/> add to the server, and offers what only the cluster itself has.</summary>
 internal sealed class FeatureRegistry
 {
+    public required BranchTable Branches { get; init; }
+
     public required NodeSights Sights { get; init; }
 
     public required LaterEpochs LaterEpochs { get; init; }

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Hive.Api.Encryption;
 using Hive.Client.Connections;
 using Hive.Objects;
 using Hive.Platform;

@@ -4,8 +4,8 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Hive.Network.Ingresses;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Primitives;
 using Hive.Queen;
 

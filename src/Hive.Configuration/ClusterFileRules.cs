@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
-using Hive.Drone.Runtimes;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 
 namespace Hive.Configuration;
 
@@ -92,7 +92,7 @@ internal static class ClusterFileRules
         if (ApiAddressProblem(cluster) is { } shared) return shared;
         foreach (DroneEntry drone in cluster.Drones)
         {
-            if (RuntimeCatalog.Find(drone.Runtime) is null)
+            if (RuntimeNames.Find(drone.Runtime) is null)
             {
                 return $"drone \"{drone.Name}\": runtime \"{drone.Runtime}\" is not auto, docker, containerd or process";
             }
@@ -105,7 +105,7 @@ internal static class ClusterFileRules
                 return $"drone \"{drone.Name}\": varFolder \"{folder}\" is no absolute path";
             }
             if (WrittenTaint.Problem(drone.Taints ?? []) is { } taint) return $"drone \"{drone.Name}\": {taint}";
-            if (drone.AllowedSysctls?.FirstOrDefault(name => !Drone.Pods.SysctlRules.CanBeAllowed(name)) is { } sysctl)
+            if (drone.AllowedSysctls?.FirstOrDefault(name => !SysctlRules.CanBeAllowed(name)) is { } sysctl)
             {
                 return $"drone \"{drone.Name}\": \"{sysctl}\" is no kernel parameter that each pod has of its own; "
                     + "those are net.*, kernel.shm*, kernel.msg*, kernel.sem and fs.mqueue.*";

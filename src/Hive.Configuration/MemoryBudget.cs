@@ -1,5 +1,3 @@
-using Hive.Api;
-using Hive.Etcd;
 using Hive.Objects;
 using Hive.Queen;
 using Hive.Store;
@@ -26,7 +24,7 @@ internal sealed record MemoryBudget(long Bytes)
     private const long Ample = 2L << 30;
 
     /// <summary>Every queue has room for two commands of the largest size.</summary>
-    private const long SmallestQueue = 4L << 20;
+    public const long SmallestQueue = 4L << 20;
 
     /// <summary>
     /// The memory of this process. The runtime takes the limit of the heap if one is set, else three
@@ -57,21 +55,6 @@ internal sealed record MemoryBudget(long Bytes)
         },
     };
 
-    public EtcdLimits Fit(EtcdLimits limits) => limits with { RequestBytesPerClient = Share(limits.RequestBytesPerClient) };
-
-    public ApiLimits Fit(ApiLimits limits) => limits with
-    {
-        BodiesBytes = Math.Clamp(Bytes / 32, SmallestQueue, limits.BodiesBytes),
-        WorkBytes = Math.Min(Bytes / 8, limits.WorkBytes),
-        BodyValues = (int)Math.Min(Bytes / (8 << 10), limits.BodyValues),
-        QuestionsAtOnce = (int)Math.Clamp(Bytes / (256 << 20), 1, limits.QuestionsAtOnce),
-        WorkloadShare = limits.WorkloadShare with { Streams = (int)Math.Min(Bytes / (128 << 10), limits.WorkloadShare.Streams) },
-        DecodedBytes = Share(limits.DecodedBytes),
-        EncodedBytes = Share(limits.EncodedBytes),
-    };
-
-    /// <summary>A full store refuses writes, and their objects stay in this cache.</summary>
-    public DecodedObjects NewDecodedObjects() => new(Share(DecodedObjects.UsualExpectedBytes));
-
-    private long Share(long usual) => Bytes >= Ample ? usual : Math.Max(SmallestQueue, usual * Bytes / Ample);
+    /// <summary>Shrinks the usual size of a queue or a cache to this memory.</summary>
+    public long Share(long usual) => Bytes >= Ample ? usual : Math.Max(SmallestQueue, usual * Bytes / Ample);
 }

@@ -4,22 +4,13 @@ using System.Security.Cryptography.X509Certificates;
 using Hive.Client.Connections;
 using Hive.Drone.Runtimes;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Platform.Certificates;
 using Hive.Platform.Loops;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Hive.Drone;
-
-/// <summary>The container runtime that a drone uses.</summary>
-public enum RuntimeChoice
-{
-    /// <summary>Docker if an engine answers, otherwise plain processes.</summary>
-    Auto,
-    Docker,
-    Containerd,
-    Process,
-}
 
 /// <summary>Configuration of a drone.</summary>
 public sealed record DroneOptions

@@ -5,6 +5,7 @@ using Hive.Features.Acme;
 using Hive.Features.Alerts;
 using Hive.Features.Diagnoses;
 using Hive.Features.Operations;
+using Hive.Features.Plans;
 using Hive.Features.Queens;
 using Hive.Features.Standby;
 using Hive.Features.Upgrades;
@@ -35,6 +36,14 @@ public sealed class StandardFeatures(FeatureOptions options) : FeatureSet
         AddAcme(server, registry);
         AddVolumes(server, registry);
         AddUsage(server, registry);
+        AddPlans(server, registry);
+    }
+
+    private static void AddPlans(ObjectServer server, FeatureRegistry registry)
+    {
+        if (server.Options.Rehearsals is not { } rehearsals) return;
+        registry.Endpoints.Add(new BranchEndpoint(
+            server.Queen, server.Store, registry.Branches, rehearsals, server.Authorizer, registry.Sights, server.Options));
     }
 
     private static QueenProbe AddQueens(ObjectServer server, FeatureRegistry registry)

@@ -7,6 +7,7 @@ using Hive.Drone.Runtimes;
 using Hive.Drone.Shell;
 using Hive.Network;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Platform;
 using Hive.Platform.Certificates;
 using Hive.Platform.Loops;
@@ -174,7 +175,7 @@ internal sealed class DroneHost : IAsyncDisposable
             Authority = certificates.LoadAuthority(),
             Listen = IPEndPoint.Parse(self.Listen),
             DataDirectory = dataFolder,
-            Runtime = RuntimeCatalog.Find(self.Runtime) ?? RuntimeChoice.Auto,
+            Runtime = RuntimeNames.Find(self.Runtime) ?? RuntimeChoice.Auto,
             DockerSocket = self.Socket ?? RuntimeCatalog.DockerSocket,
             ContainerdSocket = self.Socket ?? RuntimeCatalog.ContainerdSocket,
             IsDualStack = cluster.PodRanges.IsDualStack,

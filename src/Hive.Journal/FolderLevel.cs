@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
 using Hive.Journal.Records;
+using Hive.Primitives;
 
 namespace Hive.Journal;
 

@@ -1,5 +1,6 @@
 using Hive.Journal.Records;
 using Hive.Journal.Recovery;
+using Hive.Primitives;
 
 namespace Hive.Journal;
 

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Hive.Journal.Records;
+using Hive.Primitives;
 
 namespace Hive.Journal;
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Hive.Primitives;
 
 namespace Hive.Journal;
 

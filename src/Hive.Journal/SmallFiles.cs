@@ -1,3 +1,5 @@
+using Hive.Primitives;
+
 namespace Hive.Journal;
 
 /// <summary>Files that are read and written as a whole.</summary>

@@ -1,9 +1,9 @@
 using System.Net;
 using Hive.Drone;
 using Hive.Network.Encryption;
-using Hive.Network.Ingresses;
 using Hive.Network.Kernel;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Platform.Loops;
 using Microsoft.Extensions.Logging;
 

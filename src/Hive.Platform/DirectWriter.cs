@@ -1,4 +1,4 @@
-using Hive.Journal;
+using Hive.Primitives;
 using Microsoft.Win32.SafeHandles;
 
 namespace Hive.Platform;

@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using Hive.Journal;
+using Hive.Primitives;
 using Microsoft.Win32.SafeHandles;
 
 namespace Hive.Platform;

@@ -3,6 +3,7 @@ using System.Net;
 using Hive.Journal;
 using Hive.Platform.Certificates;
 using Hive.Platform.Loops;
+using Hive.Primitives;
 using Hive.Raft;
 using Hive.Store;
 

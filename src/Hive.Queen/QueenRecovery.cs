@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Hive.Histories;
 using Hive.Journal;
+using Hive.Primitives;
 using Hive.Queen.Archive;
 using Hive.Queen.Core;
 using Hive.Queen.Storage;

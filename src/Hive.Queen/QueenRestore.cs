@@ -1,6 +1,7 @@
 using System.Buffers;
 using Hive.Histories;
 using Hive.Journal;
+using Hive.Primitives;
 using Hive.Queen.Storage;
 using Hive.Raft;
 using Hive.Store;

@@ -6,6 +6,7 @@ using System.Security.Cryptography;
 using Hive.Journal;
 using Hive.Platform;
 using Hive.Platform.Loops;
+using Hive.Primitives;
 using Hive.Queen.Archive;
 using Hive.Queen.Core;
 using Hive.Queen.Moves;

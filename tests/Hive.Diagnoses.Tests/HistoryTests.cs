@@ -1,4 +1,5 @@
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Primitives;
 using Xunit;
 

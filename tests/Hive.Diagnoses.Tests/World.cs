@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Objects.Yaml;
 using Hive.Timeline;
 

@@ -1,5 +1,5 @@
-using Hive.Journal;
 using Hive.Platform;
+using Hive.Primitives;
 using Hive.TestKit;
 using Xunit;
 

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Numerics;
 using Hive.Journal.Records;
+using Hive.Primitives;
 using Xunit;
 
 namespace Hive.Journal.Tests;

@@ -1,4 +1,5 @@
 using Hive.Journal.Records;
+using Hive.Primitives;
 using Xunit;
 
 namespace Hive.Journal.Tests;

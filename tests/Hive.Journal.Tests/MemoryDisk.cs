@@ -1,4 +1,4 @@
-using Hive.Journal;
+using Hive.Primitives;
 
 namespace Hive.Journal.Tests;
 

@@ -1,3 +1,4 @@
+using Hive.Primitives;
 using Xunit;
 
 namespace Hive.Journal.Tests;

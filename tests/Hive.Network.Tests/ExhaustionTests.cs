@@ -5,6 +5,7 @@ using Hive.Network.Nftables;
 using Hive.Network.Pods;
 using Hive.Network.Services;
 using Hive.Network.Tests.Ingresses;
+using Hive.Objects.Contracts;
 using Hive.Platform;
 using Hive.TestKit;
 using Xunit;

@@ -7,6 +7,7 @@ using System.Text;
 using Hive.Network.Ingresses;
 using Hive.Network.Services;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.TestKit;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;

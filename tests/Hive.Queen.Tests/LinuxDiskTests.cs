@@ -1,5 +1,5 @@
-using Hive.Journal;
 using Hive.Platform;
+using Hive.Primitives;
 using Microsoft.Win32.SafeHandles;
 using Xunit;
 

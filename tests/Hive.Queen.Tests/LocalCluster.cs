@@ -5,6 +5,7 @@ using System.Text;
 using Hive.Journal;
 using Hive.Platform;
 using Hive.Platform.Certificates;
+using Hive.Primitives;
 using Hive.Queen.Archive;
 using Hive.Raft;
 using Hive.Store;

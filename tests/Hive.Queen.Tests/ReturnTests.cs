@@ -1,6 +1,7 @@
 using Hive.Histories;
 using Hive.Journal;
 using Hive.Platform;
+using Hive.Primitives;
 using Hive.Raft;
 using Xunit;
 

@@ -1,5 +1,6 @@
 using Hive.Journal;
 using Hive.Platform;
+using Hive.Primitives;
 using Hive.Store;
 using Xunit;
 

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Hive.Journal;
 using Hive.Journal.Records;
 using Hive.Platform;
 using Hive.Queen.Storage;

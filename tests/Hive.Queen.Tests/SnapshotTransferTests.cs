@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Net.Sockets;
-using Hive.Journal;
 using Hive.Platform;
+using Hive.Primitives;
 using Hive.Queen.Peers;
 using Hive.Raft;
 using Hive.Store;

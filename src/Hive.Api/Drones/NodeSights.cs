@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using Hive.Api.Http;
 using Hive.Api.Storage;
-using Hive.Diagnoses;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 using Hive.Store;
@@ -26,10 +25,10 @@ internal sealed class NodeSights(ObjectStorage storage, TimeProvider time)
     }
 
     /// <summary>The current reports of the drones that are alive in this state.</summary>
-    public Sights At(StoreSnapshot state)
+    public ReceivedSight[] At(StoreSnapshot state)
     {
         DropOld();
-        return new Sights(_byNode.Values.Select(one => one.Report).Where(one => HasSession(state, one.Node)));
+        return [.. _byNode.Values.Select(one => one.Report).Where(one => HasSession(state, one.Node))];
     }
 
     private static bool HasSession(StoreSnapshot state, string node) => state.Get(Sessions.Key(node)) is not null;

@@ -1,6 +1,7 @@
 using Hive.Api.History;
 using Hive.Api.Http;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Queen;
 
 namespace Hive.Api.Encryption;
@@ -23,7 +24,7 @@ public sealed record RewriteAnswer(int Rewritten, int Left);
 /// contain them.
 /// </summary>
 public sealed class EncryptionEndpoint(
-    IQueen queen, StorageCodec codec, EncryptionKeyFile? file, SecretRewriter rewriter, TimelineKeeper? timeline) : IEndpoint
+    IQueen queen, StorageCodec codec, IEncryptionKeyFile? file, SecretRewriter rewriter, TimelineKeeper? timeline) : IEndpoint
 {
     private const string Root = "/hive/v1/encryption";
 

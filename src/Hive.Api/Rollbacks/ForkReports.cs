@@ -1,7 +1,6 @@
 using Hive.Api.Drones;
 using Hive.Api.Http;
 using Hive.Api.Storage;
-using Hive.Diagnoses;
 using Hive.Histories;
 using Hive.Objects;
 using Hive.Objects.Contracts;

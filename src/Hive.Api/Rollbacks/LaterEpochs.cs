@@ -1,5 +1,5 @@
-using Hive.Diagnoses;
 using Hive.Histories;
+using Hive.Objects.Contracts;
 
 namespace Hive.Api.Rollbacks;
 

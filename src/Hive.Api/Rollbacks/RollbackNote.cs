@@ -1,8 +1,8 @@
 using System.Globalization;
 using Hive.Api.Storage;
-using Hive.Diagnoses;
 using Hive.Histories;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Store;
 
 namespace Hive.Api.Rollbacks;

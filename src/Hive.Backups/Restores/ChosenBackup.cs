@@ -20,7 +20,7 @@ internal sealed record ChosenBackup(BackupRepository Repository, string Id, Back
     public bool IsNamed { get; init; }
 
     /// <summary>Reads the Secrets of the backup's state.</summary>
-    public StorageCodec Codec => new(Manifest.Keys.TryGetValue(Api.Encryption.EncryptionKeyFile.FileName, out string? text)
+    public StorageCodec Codec => new(Manifest.Keys.TryGetValue(EncryptionKeyFile.FileName, out string? text)
         ? EncryptionKeys.Parse(text, out _)
         : EncryptionKeys.None);
 

@@ -1,3 +1,4 @@
+using Hive.Objects.Contracts;
 using Hive.Store;
 
 namespace Hive.Diagnoses;

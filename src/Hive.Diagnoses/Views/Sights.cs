@@ -2,9 +2,6 @@ using Hive.Objects.Contracts;
 
 namespace Hive.Diagnoses;
 
-/// <summary>A drone's report, and the time of its arrival.</summary>
-public sealed record ReceivedSight(string Node, DateTimeOffset At, NodeSight Sight);
-
 /// <summary>
 /// What the drones observe now. Each lookup takes an object that the caller has read, or checks the
 /// caller's rights. A missing report means "unknown".

@@ -1,16 +1,14 @@
 using Hive.Drone.Runtimes.Containerd;
 using Hive.Drone.Runtimes.Docker;
 using Hive.Drone.Runtimes.Process;
+using Hive.Objects.Contracts;
 using Hive.Platform.Certificates;
 
 namespace Hive.Drone.Runtimes;
 
-/// <summary>The runtimes: their names in the cluster file, where their engines listen, and how they are opened.</summary>
+/// <summary>The runtimes: where their engines listen, and how they are opened.</summary>
 public static class RuntimeCatalog
 {
-    /// <summary>The values of <c>runtime</c> in the cluster file.</summary>
-    public static IReadOnlyList<string> Names { get; } = [.. Enum.GetValues<RuntimeChoice>().Select(NameOf)];
-
     /// <summary>The same place where Docker's own tools look.</summary>
     public static string DockerSocket =>
         Environment.GetEnvironmentVariable("DOCKER_HOST") is { } host && host.StartsWith("unix://", StringComparison.Ordinal)
@@ -21,14 +19,8 @@ public static class RuntimeCatalog
     public static string ContainerdSocket =>
         Environment.GetEnvironmentVariable("CONTAINERD_ADDRESS") is { Length: > 0 } socket ? socket : "/run/containerd/containerd.sock";
 
-    public static string NameOf(RuntimeChoice runtime) => runtime.ToString().ToLowerInvariant();
-
-    /// <summary>Null for an unknown name.</summary>
-    public static RuntimeChoice? Find(string? name) =>
-        Enum.GetValues<RuntimeChoice>().Where(runtime => NameOf(runtime) == name).Cast<RuntimeChoice?>().FirstOrDefault();
-
     /// <summary>The runtime's own folder in the drone's data directory.</summary>
-    internal static string FolderOf(RuntimeChoice runtime, string dataDirectory) => Path.Combine(dataDirectory, NameOf(runtime));
+    internal static string FolderOf(RuntimeChoice runtime, string dataDirectory) => Path.Combine(dataDirectory, RuntimeNames.Of(runtime));
 
     /// <summary>Opens a runtime and greets its engine. The problem is null if it can run pods now.</summary>
     internal static async Task<(IContainerRuntime Runtime, string? Problem)> OpenAsync(

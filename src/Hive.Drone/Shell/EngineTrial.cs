@@ -4,6 +4,7 @@ using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Runtimes.Containerd;
 using Hive.Drone.Runtimes.Docker;
+using Hive.Objects.Contracts;
 using Hive.Platform;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -2,6 +2,7 @@ using Hive.Drone.Features;
 using Hive.Drone.Runtimes.Containerd;
 using Hive.Drone.Runtimes.Docker;
 using Hive.Drone.Runtimes.Process;
+using Hive.Objects.Contracts;
 using Hive.Platform;
 
 namespace Hive.Drone.Shell;

@@ -1,3 +1,5 @@
+using Hive.Objects.Contracts;
+
 namespace Hive.Drone.Shell;
 
 /// <summary>What decides on a drone's runtime.</summary>

@@ -3,6 +3,7 @@ using Hive.Drone.Features;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Runtimes.Containerd;
 using Hive.Drone.Runtimes.Process;
+using Hive.Objects.Contracts;
 using Hive.Platform;
 using Hive.Platform.Certificates;
 
@@ -56,7 +57,7 @@ internal static class RuntimeSelection
         RuntimePlace place, Func<RuntimeChoice, Task<string?>> greet, Func<RuntimeChoice, Task<string?>> tryPod,
         Action<string> notice, CancellationToken cancellation)
     {
-        RuntimeChoice? before = RuntimeCatalog.Find(Recorded(place)) ?? Guess(place);
+        RuntimeChoice? before = RuntimeNames.Find(Recorded(place)) ?? Guess(place);
         RuntimeChoice chosen = place.Runtime != RuntimeChoice.Auto ? place.Runtime
             : before is RuntimeChoice.Docker or RuntimeChoice.Containerd ? before.Value
             : await FindAsync(place, isNew: before is null, greet, tryPod, notice, cancellation);

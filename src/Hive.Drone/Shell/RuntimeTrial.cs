@@ -1,6 +1,7 @@
 using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Runtimes.Process;
+using Hive.Objects.Contracts;
 using Hive.Platform.Loops;
 
 namespace Hive.Drone.Shell;
@@ -62,7 +63,7 @@ internal sealed class RuntimeTrial(DroneOptions options)
         if (runtime is ProcessRuntime && _problem is not ("" or NodeKeeper.SilentRuntime)) isProven = false;
         string? problem = isProven ? null
             : runtime is ProcessRuntime builtIn ? await builtIn.TryPodAsync(cancellation)
-            : await TryEngineAsync(RuntimeCatalog.Find(runtime.Name)!.Value, cancellation);
+            : await TryEngineAsync(RuntimeNames.Find(runtime.Name)!.Value, cancellation);
         if (problem is not null && problem != _problem) options.Log.Notice($"this node is not ready: {problem}");
         _problem = problem ?? "";
     }

@@ -40,7 +40,7 @@ internal sealed class TroubleReports(
         var cluster = new ClusterView(objects, time.GetUtcNow())
         {
             Earlier = entry => Versions.Before(entry, budget),
-            Sights = Sights.At(state),
+            Sights = new Sights(Sights.At(state)),
             Dns = dns,
             Budget = budget,
             Facts = facts,

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Hive.Journal.Records;
+using Hive.Primitives;
 
 namespace Hive.Journal.Recovery;
 

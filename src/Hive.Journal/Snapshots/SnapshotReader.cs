@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Hive.Primitives;
 
 namespace Hive.Journal;
 

@@ -5,6 +5,7 @@ using System.Text;
 using Hive.Network.Feed;
 using Hive.Network.Ingresses.Guards;
 using Hive.Network.Sockets;
+using Hive.Objects.Contracts;
 using Hive.Platform;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;

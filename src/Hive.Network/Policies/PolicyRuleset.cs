@@ -33,7 +33,7 @@ public static class PolicyRuleset
     /// Service without backends is still refused at once.
     /// </summary>
     /// <param name="proxyPorts">The ports of the Ingress on each node.</param>
-    public static string Skeleton(NodeNames names, int dnsPort, NftFamily? family = null, Ingresses.IngressPorts? proxyPorts = null)
+    public static string Skeleton(NodeNames names, int dnsPort, NftFamily? family = null, IngressPorts? proxyPorts = null)
     {
         string ofProxy = string.Join(", ", new[] { 80, 443, proxyPorts?.Http ?? 80, proxyPorts?.Https ?? 443 }.Distinct());
         string table = names.Table("policies"), pods = names.PodLinks + "*";

@@ -5,6 +5,7 @@ using System.Collections.Immutable;
 using System.Net;
 using Hive.Histories;
 using Hive.Journal;
+using Hive.Primitives;
 using Hive.Queen.Core;
 using Hive.Queen.Shell;
 using Hive.Queen.Storage;

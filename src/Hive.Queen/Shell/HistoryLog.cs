@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Hive.Journal;
+using Hive.Primitives;
 using Hive.Queen.Storage;
 using Hive.Raft;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Hive.Journal;
+using Hive.Primitives;
 using Hive.Queen.Core;
 using Hive.Queen.Peers;
 using Hive.Queen.Storage;

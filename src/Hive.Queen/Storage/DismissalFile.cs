@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Hive.Histories;
 using Hive.Journal;
+using Hive.Primitives;
 using Hive.Raft;
 
 namespace Hive.Queen.Storage;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Hive.Journal;
+using Hive.Primitives;
 
 namespace Hive.Queen.Storage;
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Immutable;
 using Hive.Histories;
 using Hive.Journal;
+using Hive.Primitives;
 using Hive.Queen.Core;
 using Hive.Raft;
 using Hive.Store;

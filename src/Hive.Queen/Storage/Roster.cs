@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using Hive.Journal;
 using Hive.Journal.Records;
+using Hive.Primitives;
 using Hive.Raft;
 
 namespace Hive.Queen.Storage;

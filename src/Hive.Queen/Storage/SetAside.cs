@@ -1,5 +1,6 @@
 using System.Globalization;
 using Hive.Journal;
+using Hive.Primitives;
 
 namespace Hive.Queen.Storage;
 

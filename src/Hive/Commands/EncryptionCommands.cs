@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
-using Hive.Api.Encryption;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Context;

@@ -1,10 +1,10 @@
 using System.Net;
 using Hive.Commands.Health;
 using Hive.Configuration;
-using Hive.Drone;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Shell;
 using Hive.Local;
+using Hive.Objects.Contracts;
 
 namespace Hive.Doctor;
 
@@ -25,7 +25,7 @@ internal sealed class EngineCheck : ICheck
             string disk = Directory.Exists(own) ? own : patient.ExistingFolder;
             string scratch = Path.Combine(disk, $".hive-doctor-trial-{Path.GetRandomFileName()}");
             var place = new RuntimePlace(
-                RuntimeCatalog.Find(drone?.Runtime) ?? RuntimeChoice.Auto,
+                RuntimeNames.Find(drone?.Runtime) ?? RuntimeChoice.Auto,
                 own ?? scratch,
                 drone?.Socket ?? RuntimeCatalog.DockerSocket, drone?.Socket ?? RuntimeCatalog.ContainerdSocket,
                 HasPodNetwork: Environment.IsPrivilegedProcess && MachineCheck.HasNft);

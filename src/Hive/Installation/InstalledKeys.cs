@@ -1,5 +1,4 @@
 using System.Security.Cryptography.X509Certificates;
-using Hive.Api.Encryption;
 using Hive.Configuration;
 using Hive.Objects;
 using Hive.Platform;

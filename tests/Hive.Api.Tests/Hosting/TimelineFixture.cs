@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using Hive.Api.Branches;
-using Hive.Api.Encryption;
 using Hive.Api.History;
+using Hive.Configuration;
 using Hive.Objects;
 using Hive.Store;
 using Microsoft.Extensions.Logging;

@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using Hive.Drone.Runtimes.Docker;
 using Hive.Drone.Shell;
 using Hive.Drone.Tests.Support;
+using Hive.Objects.Contracts;
 using Xunit;
 
 namespace Hive.Drone.Tests.Runtimes;

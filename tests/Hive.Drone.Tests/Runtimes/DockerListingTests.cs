@@ -1,5 +1,4 @@
 using Docker.DotNet.Models;
-using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Runtimes.Docker;
 using Xunit;

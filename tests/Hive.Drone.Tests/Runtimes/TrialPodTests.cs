@@ -1,5 +1,6 @@
 using Hive.Drone.Shell;
 using Hive.Drone.Tests.Support;
+using Hive.Objects.Contracts;
 using Hive.TestKit;
 using Xunit;
 

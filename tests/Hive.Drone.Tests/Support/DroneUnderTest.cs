@@ -7,6 +7,7 @@ using Hive.Network;
 using Hive.Network.Pods;
 using Hive.Network.Routes;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Platform.Loops;
 using Xunit;
 

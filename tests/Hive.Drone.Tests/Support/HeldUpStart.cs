@@ -1,5 +1,4 @@
 using System.Globalization;
-using Hive.Drone.Pods;
 using Hive.Objects;
 
 namespace Hive.Drone.Tests.Support;

@@ -2,6 +2,7 @@ using System.Net;
 using Hive.Network.Ingresses;
 using Hive.Network.Services;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.TestKit;
 using Xunit;
 using static Hive.Network.Tests.Ingresses.Site;

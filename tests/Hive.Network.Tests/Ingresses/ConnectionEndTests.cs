@@ -4,6 +4,7 @@ using System.Text;
 using Hive.Network.Ingresses;
 using Hive.Network.Services;
 using Hive.Network.Sockets;
+using Hive.Objects.Contracts;
 using Hive.TestKit;
 using Xunit;
 using static Hive.Network.Tests.Ingresses.Site;

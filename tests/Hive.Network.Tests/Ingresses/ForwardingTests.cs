@@ -4,6 +4,7 @@ using Hive.Network.Ingresses;
 using Hive.Network.Ingresses.Guards;
 using Hive.Network.Services;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.TestKit;
 using Microsoft.AspNetCore.Http;
 using Xunit;

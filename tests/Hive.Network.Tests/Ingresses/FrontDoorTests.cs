@@ -10,6 +10,7 @@ using Hive.Client.Kubernetes;
 using Hive.Network.FrontDoor;
 using Hive.Network.Ingresses;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Platform.Loops;
 using Hive.TestKit;
 using Microsoft.Extensions.Logging.Abstractions;

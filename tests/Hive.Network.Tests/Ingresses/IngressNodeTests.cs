@@ -7,6 +7,7 @@ using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Network.Ingresses;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Platform.Loops;
 using Hive.TestKit;
 using Microsoft.AspNetCore.Builder;

@@ -6,6 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 using Hive.Network.Ingresses;
 using Hive.Network.Services;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Objects.Yaml;
 using Hive.TestKit;
 using Microsoft.AspNetCore.Builder;

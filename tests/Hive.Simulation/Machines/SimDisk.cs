@@ -1,4 +1,5 @@
 using Hive.Journal;
+using Hive.Primitives;
 using Hive.Raft;
 using Hive.Simulation.World;
 

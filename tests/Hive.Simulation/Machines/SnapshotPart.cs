@@ -1,4 +1,5 @@
 using Hive.Journal;
+using Hive.Primitives;
 using Hive.Queen.Core;
 using Hive.Queen.Storage;
 using Hive.Raft;

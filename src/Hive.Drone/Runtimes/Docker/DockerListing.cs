@@ -1,5 +1,4 @@
 using Docker.DotNet.Models;
-using Hive.Drone.Pods;
 
 namespace Hive.Drone.Runtimes.Docker;
 

@@ -6,6 +6,7 @@ using Hive.Drone.Runtimes;
 using Hive.Drone.Variables;
 using Hive.Drone.Volumes;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Platform;
 
 namespace Hive.Drone.Shell;

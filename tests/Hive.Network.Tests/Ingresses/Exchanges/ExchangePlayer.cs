@@ -5,6 +5,7 @@ using System.Text;
 using Hive.Network.Ingresses;
 using Hive.Network.Services;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.TestKit;
 
 namespace Hive.Network.Tests.Ingresses;

@@ -1,7 +1,7 @@
 using System.Net;
 using Hive.Network.FrontDoor;
-using Hive.Network.Ingresses;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Upgrades;
 
 namespace Hive.Installation.Upgrading;

@@ -1,9 +1,9 @@
 using System.Net;
 using Hive.Configuration;
 using Hive.Network.FrontDoor;
-using Hive.Network.Ingresses;
 using Hive.Network.Routes;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Upgrades;
 
 namespace Hive.Installation.Upgrading;

@@ -1,16 +1,19 @@
 using System.Text.Json.Nodes;
+using Hive.Api;
 using Hive.Api.Authentication;
 using Hive.Api.Authorization;
+using Hive.Api.Branches;
 using Hive.Api.Drones;
 using Hive.Api.History;
 using Hive.Api.Storage;
 using Hive.Diagnoses;
+using Hive.Features.Diagnoses;
 using Hive.Objects;
 using Hive.Primitives;
 using Hive.Queen;
 using Hive.Store;
 
-namespace Hive.Api.Branches;
+namespace Hive.Features.Plans;
 
 /// <summary>
 /// Rehearses a branch beside an unchanged copy, and diagnoses both. The result has only what the
@@ -33,7 +36,7 @@ internal sealed class Planner(
         ObjectStorage ofChanged = new(queen, limits, options.Storage), ofUnchanged = new(queen, limits, options.Storage);
         CallerObjects Objects(StoreBranch of) =>
             new(of == changed ? ofChanged : ofUnchanged, of.Store.Snapshot(), branch.Kinds, Allows, budget);
-        Sights paths = sights.At(queen.Store.Snapshot());
+        var paths = new Sights(sights.At(queen.Store.Snapshot()));
         ClusterView View(StoreBranch of) => new(Objects(of), of.Now.Wall.ToDateTime())
         {
             IsPlan = true,

@@ -1,6 +1,4 @@
-using Hive.Objects;
-
-namespace Hive.Drone.Pods;
+namespace Hive.Objects.Contracts;
 
 /// <summary>
 /// Kernel parameters that a pod may set. They affect only the pod's own namespaces and cannot harm

@@ -1,4 +1,4 @@
-namespace Hive.Network.Ingresses;
+namespace Hive.Objects.Contracts;
 
 /// <summary>The node's ports for Ingresses. Zero: none.</summary>
 public sealed record IngressPorts(int Http, int Https)

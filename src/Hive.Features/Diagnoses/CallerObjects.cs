@@ -1,11 +1,12 @@
 using System.Text;
+using Hive.Api.Authorization;
 using Hive.Api.Storage;
 using Hive.Diagnoses;
 using Hive.Objects;
 using Hive.Primitives;
 using Hive.Store;
 
-namespace Hive.Api.Authorization;
+namespace Hive.Features.Diagnoses;
 
 /// <summary>The objects of a snapshot and the rights of a caller, in the form that diagnoses use.</summary>
 internal sealed class CallerObjects(

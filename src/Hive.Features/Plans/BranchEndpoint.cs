@@ -1,5 +1,7 @@
 using System.Text.Json.Nodes;
+using Hive.Api;
 using Hive.Api.Authorization;
+using Hive.Api.Branches;
 using Hive.Api.Drones;
 using Hive.Api.Http;
 using Hive.Api.Storage;
@@ -7,7 +9,7 @@ using Hive.Api.Verbs;
 using Hive.Queen;
 using Hive.Store;
 
-namespace Hive.Api.Branches;
+namespace Hive.Features.Plans;
 
 /// <summary>
 /// <c>POST /branches</c> makes a copy of the cluster and serves its API below

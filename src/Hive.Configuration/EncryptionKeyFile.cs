@@ -1,13 +1,14 @@
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Platform;
 
-namespace Hive.Api.Encryption;
+namespace Hive.Configuration;
 
 /// <summary>
 /// The file with a member's encryption keys. It is stored beside the cluster's authority, and
 /// copied to joining members together with it. Members on the same machine may share it.
 /// </summary>
-public sealed class EncryptionKeyFile(string path)
+public sealed class EncryptionKeyFile(string path) : IEncryptionKeyFile
 {
     public const string FileName = "secrets.keys";
 
