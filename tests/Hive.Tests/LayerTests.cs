@@ -5,9 +5,43 @@ using Xunit;
 
 namespace Hive.Tests;
 
-/// <summary>The direction of the dependencies between the command line and the four projects below it.</summary>
+/// <summary>The direction of the dependencies between projects, and between the folders of each.</summary>
 public sealed partial class LayerTests
 {
+    /// <summary>A project may reference only those of earlier rows.</summary>
+    private static readonly string[][] Layers =
+    [
+        ["Hive.Primitives", "Hive.Etcd.Messages"],
+        ["Hive.Cel", "Hive.Journal", "Hive.Platform", "Hive.Raft", "Hive.Store", "Hive.Upgrades"],
+        ["Hive.Images", "Hive.Objects", "Hive.Queen"],
+        ["Hive.Acme", "Hive.Admission", "Hive.Client", "Hive.Compose", "Hive.Standby", "Hive.Timeline"],
+        ["Hive.Configuration", "Hive.Control", "Hive.Operations"],
+        ["Hive.Api", "Hive.Diagnoses", "Hive.Drone", "Hive.Etcd", "Hive.Network", "Hive.Transfer"],
+        ["Hive.Alerts", "Hive.Backups"],
+        ["Hive.Features"],
+        ["Hive.Hosting"],
+        ["Hive"],
+    ];
+
+    /// <summary>The references against the layers, and the folders that are in a circle. Delete lines, and add none.</summary>
+    private static readonly string[] Exceptions = File.ReadAllLines(Path.Combine(Tool.Repository, "tests/Hive.Tests/layer-exceptions.txt"));
+
+    public static TheoryData<string> Projects =>
+        [.. Directory.GetDirectories(Path.Combine(Tool.Repository, "src")).Select(folder => Path.GetFileName(folder))];
+
+    [Theory]
+    [MemberData(nameof(Projects))]
+    public void A_project_references_only_lower_layers(string project)
+    {
+        static int LayerOf(string name) => Array.FindIndex(Layers, layer => layer.Contains(name));
+
+        string file = File.ReadAllText(Path.Combine(Tool.Repository, "src", project, $"{project}.csproj"));
+        IEnumerable<string> used = Reference().Matches(file).Select(found => found.Groups[1].Value);
+
+        Assert.True(LayerOf(project) >= 0, $"{project} needs a layer");
+        AssertOnlyExceptions($"{project} references ", used.Where(other => LayerOf(other) >= LayerOf(project)), detail: "");
+    }
+
     [Theory]
     [InlineData("Hive.Configuration", "Hive.Transfer Hive.Backups Hive.Hosting")]
     [InlineData("Hive.Transfer", "Hive.Configuration Hive.Backups Hive.Hosting Hive.Api Hive.Control Hive.Queen Hive.Store Hive.Drone")]
@@ -21,11 +55,7 @@ public sealed partial class LayerTests
     }
 
     [Theory]
-    [InlineData("Hive")]
-    [InlineData("Hive.Transfer")]
-    [InlineData("Hive.Backups")]
-    [InlineData("Hive.Hosting")]
-    [InlineData("Hive.Configuration")]
+    [MemberData(nameof(Projects))]
     public void The_folders_of_a_project_form_no_circle(string project)
     {
         string root = Path.Combine(Tool.Repository, "src", project);
@@ -33,9 +63,10 @@ public sealed partial class LayerTests
             .Select(file => Path.GetRelativePath(root, file)).Where(file => file.Split('/')[0] is not ("obj" or "bin"))
             .ToDictionary(file => file, file => File.ReadAllText(Path.Combine(root, file)));
 
-        Assert.NotEmpty(sources);
+        Assert.True(sources.Count > 0 || project == "Hive.Etcd.Messages", $"{project} has no source");
         string[] circle = UsesInCircles(sources);
-        Assert.True(circle.Length == 0, string.Join('\n', circle));
+        IEnumerable<string> folders = circle.Select(use => $"{Path.GetDirectoryName(use.Split(' ')[0])}/");
+        AssertOnlyExceptions($"{project} has a circle through ", folders, detail: string.Join('\n', circle));
     }
 
     [Fact]
@@ -48,6 +79,15 @@ public sealed partial class LayerTests
             ["c/C.cs"] = "internal class Cc : Aa;",
             ["d/D.cs"] = "// Aa\ninternal class Dd { string a = \"Aa\"; }",
         }));
+
+    private static void AssertOnlyExceptions(string prefix, IEnumerable<string> found, string detail)
+    {
+        string[] present = [.. found.Select(name => prefix + name)];
+        string[] allowed = [.. Exceptions.Where(line => line.StartsWith(prefix, StringComparison.Ordinal))];
+
+        Assert.True(!present.Except(allowed).Any(), string.Join('\n', present.Except(allowed).Append(detail)));
+        Assert.True(!allowed.Except(present).Any(), $"delete these exceptions: {string.Join(", ", allowed.Except(present))}");
+    }
 
     /// <summary>A file uses a type if its code has the type's name.</summary>
     private static string[] UsesInCircles(Dictionary<string, string> sources)
@@ -63,8 +103,9 @@ public sealed partial class LayerTests
             from home in homes[type]
             select (From: folder, To: home, Text: $"{source.Key} uses {type}")).ToArray();
 
+        ILookup<string?, string?> next = uses.DistinctBy(use => (use.From, use.To)).ToLookup(use => use.From, use => use.To);
         bool Reaches(string? start, string? goal, HashSet<string?> seen) =>
-            start == goal || (seen.Add(start) && uses.Any(use => use.From == start && Reaches(use.To, goal, seen)));
+            start == goal || (seen.Add(start) && next[start].Any(folder => Reaches(folder, goal, seen)));
         return [.. uses.Where(use => Reaches(use.To, use.From, [])).Select(use => use.Text)];
     }
 
@@ -73,6 +114,9 @@ public sealed partial class LayerTests
 
     [GeneratedRegex(@"^(?:internal|public) [\w ]*?(?:class|record|struct|enum|interface) (?:struct )?(\w+)", RegexOptions.Multiline)]
     private static partial Regex Declaration();
+
+    [GeneratedRegex(@"ProjectReference Include=""\.\./([\w.]+)/")]
+    private static partial Regex Reference();
 
     [GeneratedRegex(@"(?<![\w.])[A-Z]\w+")]
     private static partial Regex Name();
