@@ -4,7 +4,6 @@ using Hive.Client.Kubernetes;
 using Hive.Drone;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Session;
-using Hive.Drone.Shell;
 using Hive.Network.Encryption;
 using Hive.Network.Ingresses;
 using Hive.Network.Kernel;

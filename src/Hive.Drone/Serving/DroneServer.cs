@@ -3,6 +3,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Runtimes.Process;
 using Hive.Drone.Serving.Streams;
@@ -41,19 +42,18 @@ internal sealed class DroneServer : IAsyncDisposable
     private readonly CommandEndpoints _commands;
     private readonly PortEndpoints _ports;
     private readonly LogEndpoint _logs;
-    private readonly ImageEndpoints _images;
-    private readonly VolumeEndpoints _volumes;
+    private readonly ServedNode _node;
 
-    private DroneServer(DroneOptions options, IContainerRuntime runtime, IQueenLink link, ImageEndpoints images, VolumeEndpoints volumes)
+    private DroneServer(DroneOptions options, IContainerRuntime runtime, IQueenLink link, ServedNode node)
     {
-        (_images, _volumes) = (images, volumes);
+        _node = node;
         _options = options;
         _runtime = runtime;
         _tokens = new TokenReviews(link, options.NodeName, options.Clock);
         var trust = new CertificateTrust(options.Authority, options.Clock);
         _callers = new CallerRules(trust, link, _tokens, options.History, options.NodeName);
         _tasks = new TaskEndpoint(options.PrintTask);
-        _commands = new CommandEndpoints(runtime, volumes.Pauses);
+        _commands = new CommandEndpoints(runtime, node.Volumes.Pauses);
         _ports = new PortEndpoints(runtime);
         _logs = new LogEndpoint(runtime, options.Clock);
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
@@ -79,27 +79,17 @@ internal sealed class DroneServer : IAsyncDisposable
 
     public int Port { get; private set; }
 
-    /// <summary>Returns the current pods. Set when the loop runs.</summary>
-    public Func<IReadOnlyList<PodView>> Pods { get; set; } = () => [];
-
-    /// <summary>Returns the resource usage of node and pods. Null before the first measurement.</summary>
-    public Func<UsageFigures?> Figures { get; set; } = () => null;
-
-    /// <summary>The results of probes. Set when the loop runs.</summary>
-    public ProbeFigures? Probes { get; set; }
-
-    /// <summary>Set when the loop runs.</summary>
-    public FormerLogs? FormerLogs { get; set; }
-
     /// <summary>True if this drone can do its work.</summary>
-    public Func<bool> IsReady { get; set; } = () => false;
+    public bool IsReady => _node.IsReady();
+
+    /// <summary>Null before the first measurement.</summary>
+    private UsageFigures? Figures => _node.Meter.Figures;
 
     /// <exception cref="IOException">The port is in use or not permitted.</exception>
     public static async Task<DroneServer> StartAsync(
-        DroneOptions options, IContainerRuntime runtime, IQueenLink link, ImageEndpoints images, VolumeEndpoints volumes,
-        CancellationToken cancellation)
+        DroneOptions options, IContainerRuntime runtime, IQueenLink link, ServedNode node, CancellationToken cancellation)
     {
-        var server = new DroneServer(options, runtime, link, images, volumes);
+        var server = new DroneServer(options, runtime, link, node);
         await server._app.StartAsync(cancellation);
         string address = server._app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First();
         server.Port = new Uri(address.Replace("[::]", "localhost", StringComparison.Ordinal)
@@ -128,7 +118,7 @@ internal sealed class DroneServer : IAsyncDisposable
             {
                 await JsonAsync(context, 200, new JsonObject
                 {
-                    ["status"] = IsReady() ? "READY" : "NOT_READY",
+                    ["status"] = IsReady ? "READY" : "NOT_READY",
                     ["version"] = HiveVersion.Text,
                     ["mode"] = "DRONE",
                 });
@@ -143,13 +133,13 @@ internal sealed class DroneServer : IAsyncDisposable
         if (path.StartsWith("/replicas/", StringComparison.Ordinal))
         {
             // The record of the volume says who may call.
-            await _volumes.Replicas.ServePrimaryAsync(context, path.Split('/')[2..]);
+            await _node.Volumes.Replicas.ServePrimaryAsync(context, path.Split('/')[2..]);
             return;
         }
         if (path.Split('/') is ["", "transfers", var folder])
         {
             // A queen's offer says who may call.
-            await AnswerAsync(context, _volumes.ServePeerAsync(context, folder));
+            await AnswerAsync(context, _node.Volumes.ServePeerAsync(context, folder));
             return;
         }
         (int code, string reason) = await _callers.JudgeAsync(context, path, context.RequestAborted);
@@ -169,7 +159,7 @@ internal sealed class DroneServer : IAsyncDisposable
                 await WithPodAsync(context, ns, pod,
                 found => _logs.ServeAsync(context, found, container)); break;
             case ["mergedLogs", var ns, var pod]:
-                await AnswerAsync(context, MergedLogEndpoint.ServeAsync(context, FormerLogs, ns, pod, _options.Clock.GetUtcNow()));
+                await AnswerAsync(context, MergedLogEndpoint.ServeAsync(context, _node.FormerLogs, ns, pod, _options.Clock.GetUtcNow()));
                 break;
             case ["exec", var ns, var pod, var container]:
                 await WithPodAsync(context, ns, pod,
@@ -184,18 +174,18 @@ internal sealed class DroneServer : IAsyncDisposable
                 await WithPodAsync(context, ns, pod,
                 found => _ports.ForwardAsync(context, found)); break;
             case ["portforward", "dns"]: await AnswerAsync(context, PortEndpoints.ForwardToDnsAsync(context, _options.ClusterDns)); break;
-            case ["images"]: await AnswerAsync(context, _images.ServeAsync(context)); break;
-            case ["images", "content"]: await AnswerAsync(context, _images.GiveAsync(context)); break;
-            case ["volumes", .. var rest]: await AnswerAsync(context, _volumes.ServeAsync(context, context.Request.Method, rest)); break;
-            case ["standby"]: await AnswerAsync(context, _volumes.Replicas.FollowAsync(context)); break;
+            case ["images"]: await AnswerAsync(context, _node.Images.ServeAsync(context)); break;
+            case ["images", "content"]: await AnswerAsync(context, _node.Images.GiveAsync(context)); break;
+            case ["volumes", .. var rest]: await AnswerAsync(context, _node.Volumes.ServeAsync(context, context.Request.Method, rest)); break;
+            case ["standby"]: await AnswerAsync(context, _node.Volumes.Replicas.FollowAsync(context)); break;
             case ["runtime-trial"]: await TryRuntimeAsync(context); break;
             case ["pods"]: await PodsAsync(context); break;
             case ["metrics"] when context.Request.Headers.Accept == MemberReport.MediaType: await ReportAsync(context); break;
             case ["metrics"]: await MetricsAsync(context, WriteOwn); break;
-            case ["metrics", "cadvisor"]: await MetricsAsync(context, text => ContainerFigures.WriteCadvisor(text, Figures())); break;
-            case ["metrics", "resource"]: await MetricsAsync(context, text => ContainerFigures.WriteResource(text, Figures())); break;
-            case ["metrics", "probes"]: await MetricsAsync(context, text => Probes?.Write(text, Pods())); break;
-            case ["stats", "summary"] when Figures() is { } figures:
+            case ["metrics", "cadvisor"]: await MetricsAsync(context, text => ContainerFigures.WriteCadvisor(text, Figures)); break;
+            case ["metrics", "resource"]: await MetricsAsync(context, text => ContainerFigures.WriteResource(text, Figures)); break;
+            case ["metrics", "probes"]: await MetricsAsync(context, text => _node.Probes.Write(text, _node.Pods.Current)); break;
+            case ["stats", "summary"] when Figures is { } figures:
                 await JsonAsync(context, 200,
                 StatsSummary.Of(_options.NodeName, figures)); break;
             case ["stats", "summary"]: await RefuseAsync(context, 503, "nothing has been measured yet; ask again in a few seconds"); break;
@@ -240,14 +230,14 @@ internal sealed class DroneServer : IAsyncDisposable
 
     private async Task PodsAsync(HttpContext context)
     {
-        var list = new ObjectList<Pod> { Items = [.. Pods().Where(p => p.Desired is not null).Select(p => p.Desired!.Pod)] };
+        var list = new ObjectList<Pod> { Items = [.. _node.Pods.Current.Where(p => p.Desired is not null).Select(p => p.Desired!.Pod)] };
         context.Response.ContentType = "application/json";
         await context.Response.Body.WriteAsync(HiveJson.Write(list), context.RequestAborted);
     }
 
     private void WriteOwn(MetricsText text)
     {
-        DroneFigures.Write(text, _options.NodeName, IsReady(), Pods());
+        DroneFigures.Write(text, _options.NodeName, IsReady, _node.Pods.Current);
         DroneFigures.WriteCertificate(text, CertificateLeft);
         foreach (IMetricsSource source in _options.MetricsSources) source.Write(text);
     }
@@ -274,7 +264,7 @@ internal sealed class DroneServer : IAsyncDisposable
     /// one that the API knows.
     /// </summary>
     private PodView? Find(string ns, string name) =>
-        Pods().Where(p => p.Desired is not null && p.Desired.Namespace == ns && p.Desired.Name == name)
+        _node.Pods.Current.Where(p => p.Desired is not null && p.Desired.Namespace == ns && p.Desired.Name == name)
             .OrderBy(p => p.Desired!.Deleting).FirstOrDefault();
 
     private Task WithPodAsync(HttpContext context, string ns, string name, Func<PodView, Task<(int Code, string Reason)>> serve) =>

@@ -16,7 +16,8 @@ namespace Hive.Drone.Serving;
 /// gives other drones an image that was pushed to this node, or with <c>digest</c> one blob.
 /// DELETE removes a pushed image. <see cref="VersionEndpoints"/> has the other requests with a digest.
 /// </summary>
-internal sealed class ImageEndpoints(IContainerRuntime runtime, SharedImages shared, PushedVersions versions, ImagePeers peers)
+internal sealed class ImageEndpoints(
+    IContainerRuntime runtime, SharedImages shared, PushedVersions versions, ImagePeers peers, PressureWatch pressure)
 {
     private const int RemovalSeconds = 20;
 
@@ -32,7 +33,7 @@ internal sealed class ImageEndpoints(IContainerRuntime runtime, SharedImages sha
         ImageSource? source = ushort.TryParse(query["port"], NumberStyles.None, CultureInfo.InvariantCulture, out ushort port)
             ? new ImageSource(query["node"].ToString(), query["host"].ToString(), port)
             : null;
-        if (query.ContainsKey("digest")) return await new VersionEndpoints(versions, peers).ServeAsync(context, name, source);
+        if (query.ContainsKey("digest")) return await new VersionEndpoints(versions, peers, pressure).ServeAsync(context, name, source);
         if (HttpMethods.IsDelete(context.Request.Method)) return await RemoveAsync(context, name);
         if (HttpMethods.IsPut(context.Request.Method))
         {

@@ -10,7 +10,7 @@ namespace Hive.Drone.Serving;
 /// The requests to <c>/images</c> that have a <c>digest</c>. GET lists the missing blobs of that version.
 /// PUT stores the blob with that digest. POST installs the version, after fetching it if a node is named.
 /// </summary>
-internal sealed class VersionEndpoints(PushedVersions versions, ImagePeers peers)
+internal sealed class VersionEndpoints(PushedVersions versions, ImagePeers peers, PressureWatch pressure)
 {
     private const string FullDiskRemedy = ". `hive image list` shows the pushed images, and `hive image remove IMAGE` frees one";
 
@@ -43,7 +43,7 @@ internal sealed class VersionEndpoints(PushedVersions versions, ImagePeers peers
     {
         JsonObject state = await DescribeAsync(image, version, cancellation);
         long missing = versions.Blobs.MeasureMissing(version);
-        if (missing > 0) await versions.MakeRoomAsync(missing, cancellation);
+        if (missing > 0) await pressure.MakeRoomAsync(missing, cancellation);
         return state;
     }
 
@@ -56,19 +56,19 @@ internal sealed class VersionEndpoints(PushedVersions versions, ImagePeers peers
     private async Task<JsonObject> ReceiveAsync(HttpContext context, Digest blob)
     {
         context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = null;
-        await versions.MakeRoomAsync(0, context.RequestAborted);
+        await pressure.MakeRoomAsync(0, context.RequestAborted);
         await versions.Blobs.ReceiveAsync(blob, context.Request.Body, context.RequestAborted);
         return [];
     }
 
     private async Task<JsonObject> InstallAsync(string image, Digest version, ImageSource? source, CancellationToken cancellation)
     {
-        await versions.MakeRoomAsync(0, cancellation);
+        await pressure.MakeRoomAsync(0, cancellation);
         string? problem = source is null ? null : await peers.FetchBlobsAsync(versions.Blobs, version, source, cancellation);
         if (problem is not null) throw new IOException(problem);
 
         // The runtime first copies the blobs, and then unpacks them.
-        await versions.MakeRoomAsync(2 * versions.Blobs.PartsOf(version).Sum(versions.Blobs.SizeOf), cancellation);
+        await pressure.MakeRoomAsync(2 * versions.Blobs.PartsOf(version).Sum(versions.Blobs.SizeOf), cancellation);
         await versions.InstallAsync(image, version, cancellation);
         return await DescribeAsync(image, version, cancellation);
     }

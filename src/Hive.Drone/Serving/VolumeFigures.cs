@@ -1,3 +1,4 @@
+using Hive.Drone.Pods;
 using Hive.Drone.Shell;
 using Hive.Objects;
 using Hive.Platform;
@@ -8,14 +9,14 @@ namespace Hive.Drone.Serving;
 /// Size and free space of the claims that this node's pods use, under the names of a kubelet. A claim that is
 /// a folder shows the file system that holds it.
 /// </summary>
-internal sealed class VolumeFigures(Func<IReadOnlyCollection<PodView>> pods, VolumeKeeper volumes) : IMetricsSource
+internal sealed class VolumeFigures(PodViews views, VolumeKeeper volumes) : IMetricsSource
 {
     private readonly SpaceSampler _sampler = new();
 
     public void Write(MetricsText text)
     {
         var used = new Dictionary<string, Func<Task<DiskSpace?>>>(StringComparer.Ordinal);
-        foreach (PodView pod in pods())
+        foreach (PodView pod in views.Current)
         {
             foreach (Volume volume in pod.Desired?.Pod.Spec.Volumes ?? [])
             {

@@ -13,9 +13,6 @@ using SessionRequest = Hive.Objects.Contracts.SessionRequest;
 
 namespace Hive.Drone.Shell;
 
-/// <summary>A pod's state after the last iteration, for readers on other threads.</summary>
-internal sealed record PodView(PodUid Uid, DesiredPod? Desired, PodMemory Memory, ObservedPod? Observed);
-
 /// <summary>
 /// The owner of <see cref="DroneNode"/>. Collects inputs and carries out the resulting work in
 /// the required order: journal, orders, reports. Everything that takes time runs in parallel, and
@@ -43,22 +40,23 @@ internal sealed class DroneLoop
     private long _moment;
     private Task? _session;
     private Task? _decision;
-    private ImmutableArray<PodView> _view = [];
+    private readonly PodViews _views;
     private bool _runtimeWell = true;
     private string _sessionProblem = "";
 
     /// <summary>Why the queens refuse the mirrors of static pods, by the pods' full names.</summary>
     private readonly ConcurrentDictionary<string, string> _unshown = new(StringComparer.Ordinal);
 
-    public DroneLoop(DroneNode node, IDroneMachine machine, IQueenLink link, Action<PodEvent> sendEvent, DroneOptions options)
+    public DroneLoop(
+        DroneNode node, IDroneMachine machine, IQueenLink link, PodViews views, Action<PodEvent> sendEvent, DroneOptions options)
     {
-        (_node, Machine, _link, _sendEvent, _options) = (node, machine, link, sendEvent, options);
+        (_node, Machine, _link, _views, _sendEvent, _options) = (node, machine, link, views, sendEvent, options);
         Session = new SessionPublisher(machine, options);
         _renewer = new SessionRenewer(node, _gate, link, machine.Deadline, options, () => machine.Now, Wake) { Removed = Removed };
     }
 
     /// <summary>The state after the last iteration. Thread-safe.</summary>
-    public ImmutableArray<PodView> View => _view;
+    public ImmutableArray<PodView> View => _views.Current;
 
     public IDroneMachine Machine { get; }
 
@@ -166,7 +164,7 @@ internal sealed class DroneLoop
         foreach (Order order in ready.Orders) _running.Add(OwnAsync(CarryAsync(order, cancellation), cancellation));
         foreach (PodEvent news in ready.Events) _sendEvent(news);
         // A client may ask for a container's log as soon as the report has arrived.
-        _view = [.. _node.Pods.Select(p => new PodView(p.Uid, p.Desired, p.Memory, p.Observed))];
+        _views.Publish([.. _node.Pods.Select(p => new PodView(p.Uid, p.Desired, p.Memory, p.Observed))]);
         if (ready.Report is { } report) _running.Add(OwnAsync(ReportAsync(report, cancellation), cancellation));
         foreach (MirrorOrder mirror in ready.Mirrors) _running.Add(OwnAsync(MirrorAsync(mirror, cancellation), cancellation));
         KeepSession(isRenewed, cancellation);

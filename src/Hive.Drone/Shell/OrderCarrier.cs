@@ -11,7 +11,7 @@ namespace Hive.Drone.Shell;
 /// </summary>
 internal sealed class OrderCarrier(
     IContainerRuntime runtime, PodSandboxes sandboxes, VolumeKeeper volumes, ContainerSpecs specs, ImageFetcher images, ProbeRunner probes,
-    DeviceKeeper devices, RuntimeFigures figures, AddressPair hostAddress, FormerLogs logs)
+    DeviceKeeper devices, RuntimeFigures figures, AddressPair hostAddress, FormerLogs logs, PodViews views)
 {
     /// <summary>Maximum time for a hook without its own deadline.</summary>
     private static readonly TimeSpan LongestHook = TimeSpan.FromMinutes(10);
@@ -79,7 +79,7 @@ internal sealed class OrderCarrier(
 
     private async Task<OrderOutcome> CleanUpAsync(Order.CleanUp order, CancellationToken cancellation)
     {
-        ObservedPod? seen = sandboxes.Pods().FirstOrDefault(pod => pod.Uid == order.Pod)?.Observed;
+        ObservedPod? seen = views.Current.FirstOrDefault(pod => pod.Uid == order.Pod)?.Observed;
         seen ??= ObservedPod.Absent(order.Pod, "", "", asOf: 0);
         OrderOutcome released = order.KeepsFiles ? OrderOutcome.Done : await runtime.ReleaseAsync(seen, cancellation);
         if (released.Result != OrderResult.Done) return released;

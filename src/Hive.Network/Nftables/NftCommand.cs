@@ -1,4 +1,4 @@
-using Hive.Drone.Shell;
+using Hive.Drone;
 using Hive.Platform.Programs;
 
 namespace Hive.Network.Nftables;

@@ -20,7 +20,7 @@ internal static class TestClaims
         };
         var csi = new CsiVolumes(queens, options);
         var folders = new ClaimFolders(data);
-        return new ClaimedVolumes(queens, folders, new ClaimHolders(folders, (_, _) => data, csi), programs, csi);
+        return new ClaimedVolumes(queens, folders, new ClaimHolders(folders, (_, _) => data, csi, new()), programs, csi);
     }
 
     /// <summary>The claim and its volume get the same name.</summary>

@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Hive.Client.Streams;
+using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Shell;
 using Hive.Drone.Spdy;

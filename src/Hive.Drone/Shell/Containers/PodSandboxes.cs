@@ -9,11 +9,9 @@ namespace Hive.Drone.Shell;
 /// Creates sandboxes with the runtime and connects them with the pod network. Without a pod
 /// network, the runtime's own network is used, and pods can be reached only from their own machine.
 /// </summary>
-internal sealed class PodSandboxes(IContainerRuntime runtime, IPodNetwork? network)
+internal sealed class PodSandboxes(IContainerRuntime runtime, IPodNetwork? network, PodViews views)
 {
     public SandboxFailures Failures { get; } = new();
-
-    public Func<ImmutableArray<PodView>> Pods { get; set; } = () => [];
 
     public async Task<OrderOutcome> StartAsync(SandboxSpec spec, CancellationToken cancellation)
     {
@@ -52,8 +50,8 @@ internal sealed class PodSandboxes(IContainerRuntime runtime, IPodNetwork? netwo
         ImmutableArray<PodUid> connected = network?.Connected ?? [];
         ImmutableArray<ObservedPod> pods = await runtime.ListOwnAsync(cancellation);
         if (network is null) return pods;
-        foreach (DesiredPod pod in Pods().Select(pod => pod.Desired).OfType<DesiredPod>()) network.Identify(ContainerSpecs.IdentityOf(pod));
-        IEnumerable<PodUid> finished = Pods().Where(HasFinished).Select(pod => pod.Uid);
+        foreach (DesiredPod pod in views.Current.Select(pod => pod.Desired).OfType<DesiredPod>()) network.Identify(ContainerSpecs.IdentityOf(pod));
+        IEnumerable<PodUid> finished = views.Current.Where(HasFinished).Select(pod => pod.Uid);
         IEnumerable<PodUid> holders = pods.Where(pod => pod.Sandbox is not null).Select(pod => pod.Uid).Except(finished);
         foreach (PodUid pod in connected.Except(holders)) network.Release(pod);
         return [.. pods.Select(

@@ -15,12 +15,9 @@ namespace Hive.Drone.Shell;
 /// the container starts, and holds until the pod has ended.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore without a wait handle holds nothing to release.")]
-internal sealed class DeviceKeeper(DevicePlugins plugins, Func<PodUid, string> podFolder)
+internal sealed class DeviceKeeper(DevicePlugins plugins, Func<PodUid, string> podFolder, PodViews views)
 {
     private readonly SemaphoreSlim _assigning = new(1);
-
-    /// <summary>Returns the current pods. Set when the loop runs.</summary>
-    public Func<IReadOnlyList<PodView>> Pods { get; set; } = () => [];
 
     /// <summary>The specification with the container's devices, or why the container must wait.</summary>
     public async Task<(ContainerSpec? Spec, OrderOutcome Problem)> AddAsync(
@@ -94,7 +91,7 @@ internal sealed class DeviceKeeper(DevicePlugins plugins, Func<PodUid, string> p
             Assignment[] own = [.. stored.All.Where(one => one.Resource == resource)];
             if (Array.Find(own, one => one.Container == order.Container.Name) is { } earlier) return [.. earlier.Ids];
             string[] healthy = plugin.Devices.Healthy, reusable = [.. Reusable(order.Of, own).Intersect(healthy)];
-            string[] free = [.. healthy.Except(Pods().Where(HoldsDevices).Select(pod => pod.Uid).Append(order.Pod)
+            string[] free = [.. healthy.Except(views.Current.Where(HoldsDevices).Select(pod => pod.Uid).Append(order.Pod)
                 .SelectMany(pod => Read(pod).All).Where(one => one.Resource == resource).SelectMany(one => one.Ids))];
             if (reusable.Length + free.Length < count) return null;
             string[] ids = await plugin.ChooseAsync(reusable, free, count, cancellation);

@@ -9,18 +9,15 @@ namespace Hive.Drone.Shell;
 /// pod uses. Other images in the engine belong to others. There is one empty file for each image;
 /// its time is when the image was last used.
 /// </summary>
-internal sealed class PulledImages(string folder, IContainerRuntime runtime)
+internal sealed class PulledImages(string folder, IContainerRuntime runtime, PodViews views)
 {
-    /// <summary>The pods of this node. Their images are never removed.</summary>
-    public Func<IReadOnlyCollection<PodView>> Pods { get; set; } = () => [];
-
     /// <summary>Raised with the id of an image that the node no longer has.</summary>
     public event Action<string>? Removed;
 
     public static string FileNameOf(string id) => Path.GetFileName(id.Replace(':', '_'));
 
     /// <summary>True if an earlier pull has brought this image, or a pod uses it.</summary>
-    public bool IsKnown(string id) => File.Exists(PathOf(id)) || Pods().SelectMany(IdsOf).Contains(id);
+    public bool IsKnown(string id) => File.Exists(PathOf(id)) || views.Current.SelectMany(IdsOf).Contains(id);
 
     public void Pulled(string id)
     {
@@ -70,7 +67,7 @@ internal sealed class PulledImages(string folder, IContainerRuntime runtime)
     public async Task<List<RuntimeImage>> UnusedAsync(CancellationToken cancellation)
     {
         if (!Directory.Exists(folder)) return [];
-        HashSet<string> used = await FindUsedAsync(Pods(), runtime, cancellation);
+        HashSet<string> used = await FindUsedAsync(views.Current, runtime, cancellation);
         var unused = new List<RuntimeImage>();
         foreach (FileInfo file in new DirectoryInfo(folder).EnumerateFiles().OrderBy(f => f.LastWriteTimeUtc).ToArray())
         {
@@ -85,7 +82,7 @@ internal sealed class PulledImages(string folder, IContainerRuntime runtime)
     /// <summary>False if the image is in use. If another user's container uses it, it now belongs to that user.</summary>
     public async Task<bool> RemoveAsync(string id, CancellationToken cancellation)
     {
-        if (Pods().SelectMany(IdsOf).Contains(id)) return false;
+        if (views.Current.SelectMany(IdsOf).Contains(id)) return false;
         bool removed = await runtime.RemoveImageAsync(id, cancellation);
         Forget(id, isGone: removed);
         return removed;

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.IO.Pipelines;
+using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
 using Hive.Images;
 using Hive.Images.Pushed;
@@ -12,7 +13,8 @@ namespace Hive.Drone.Shell;
 /// name. The blobs of the others stay for an undo, and for other nodes. A version that no pod uses
 /// may have only its blobs, from which the runtime unpacks it again.
 /// </summary>
-internal sealed class PushedVersions(string folder, IContainerRuntime runtime, SharedImages shared, TimeProvider clock) : IDisposable
+internal sealed class PushedVersions(string folder, IContainerRuntime runtime, SharedImages shared, TimeProvider clock, PodViews views)
+    : IDisposable
 {
     /// <summary>Blobs that belong to no version stay this long, because their push may still run.</summary>
     private static readonly TimeSpan LongestPush = TimeSpan.FromDays(1);
@@ -30,12 +32,6 @@ internal sealed class PushedVersions(string folder, IContainerRuntime runtime, S
     private readonly SemaphoreSlim _changing = new(1);
 
     public BlobFolder Blobs { get; } = new(Path.Combine(folder, "blobs"));
-
-    /// <summary>The pods of this node. The versions of their containers are never removed.</summary>
-    public Func<IReadOnlyCollection<PodView>> Pods { get; set; } = () => [];
-
-    /// <summary>Removes spare files if the disk is short of room. A push calls it with the bytes that it is about to store.</summary>
-    public Func<long, CancellationToken, Task> MakeRoomAsync { get; set; } = (_, _) => Task.CompletedTask;
 
     public bool IsEmpty => !Directory.Exists(folder);
 
@@ -58,7 +54,7 @@ internal sealed class PushedVersions(string folder, IContainerRuntime runtime, S
     }
 
     /// <inheritdoc cref="PulledImages.FindUsedAsync"/>
-    public Task<HashSet<string>> FindUsedAsync(CancellationToken cancellation) => PulledImages.FindUsedAsync(Pods(), runtime, cancellation);
+    public Task<HashSet<string>> FindUsedAsync(CancellationToken cancellation) => PulledImages.FindUsedAsync(views.Current, runtime, cancellation);
 
     /// <summary>The versions that were not installed just now. The one that was current longest ago comes first.</summary>
     public IEnumerable<ImageVersion> ListSettled() =>
@@ -268,9 +264,9 @@ internal sealed class PushedVersions(string folder, IContainerRuntime runtime, S
     private bool IsFresh(ImageVersion version) => _installedAt.TryGetValue(version.Digest, out DateTime at) && Now - at < FreshFor;
 
     private bool IsMounted(string image) =>
-        Pods().SelectMany(PulledImages.MountedBy).Select(PushedImages.RecordName).Contains(PushedImages.RecordName(image));
+        views.Current.SelectMany(PulledImages.MountedBy).Select(PushedImages.RecordName).Contains(PushedImages.RecordName(image));
 
-    private bool IsInUse(string id) => Pods().SelectMany(PulledImages.IdsOf).Contains(id);
+    private bool IsInUse(string id) => views.Current.SelectMany(PulledImages.IdsOf).Contains(id);
 
     private IEnumerable<Digest> BlobsOf(IReadOnlyDictionary<string, string> digests) =>
         digests.Values.Select(Digest.Parse).SelectMany(Blobs.PartsOf);

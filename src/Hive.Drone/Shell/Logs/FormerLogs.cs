@@ -13,7 +13,7 @@ namespace Hive.Drone.Shell;
 /// Keeps the end of each container's log when the container is removed, in
 /// <c>former-logs/NAMESPACE/UID_CONTAINER_ATTEMPT.log</c>. The first line describes the pod.
 /// </summary>
-internal sealed class FormerLogs(IContainerRuntime runtime, DroneOptions options)
+internal sealed class FormerLogs(IContainerRuntime runtime, DroneOptions options, PodViews views)
 {
     public static readonly TimeSpan SweepEvery = TimeSpan.FromMinutes(1);
 
@@ -32,15 +32,12 @@ internal sealed class FormerLogs(IContainerRuntime runtime, DroneOptions options
     private readonly Lock _changing = new();
     private long _bytesSinceSweep;
 
-    /// <summary>Returns the current pods. Set when the loop runs.</summary>
-    public Func<IReadOnlyList<PodView>> Pods { get; set; } = () => [];
-
     private TimeSpan Longest => TimeSpan.FromSeconds(options.Settings().Get(SettingTable.KeepLogs));
 
     /// <summary>Copies a log before its container is removed. A failure loses the log, and does not hold up the removal.</summary>
     public async Task KeepAsync(Order.Remove order, CancellationToken cancellation)
     {
-        PodView? pod = Pods().FirstOrDefault(one => one.Uid == order.Pod);
+        PodView? pod = views.Current.FirstOrDefault(one => one.Uid == order.Pod);
         ObservedContainer? container = pod?.Observed?.Containers.FirstOrDefault(one => one.RuntimeId == order.RuntimeId);
         if (pod?.Desired is not { } desired || container is null || Longest == TimeSpan.Zero) return;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -66,7 +63,7 @@ internal sealed class FormerLogs(IContainerRuntime runtime, DroneOptions options
         string space, Func<ObjectMeta, bool> isChosen, DateTimeOffset since, Action<PodLogLine> take, CancellationToken cancellation)
     {
         var present = new HashSet<string>();
-        foreach (PodView pod in Pods().Where(pod => pod.Desired?.Namespace == space && isChosen(pod.Desired.Pod.Metadata)))
+        foreach (PodView pod in views.Current.Where(pod => pod.Desired?.Namespace == space && isChosen(pod.Desired.Pod.Metadata)))
         {
             foreach (ObservedContainer container in pod.Observed?.Containers ?? [])
             {

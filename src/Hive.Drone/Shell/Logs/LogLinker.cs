@@ -1,3 +1,4 @@
+using Hive.Drone.Pods;
 using Hive.Platform.Loops;
 
 namespace Hive.Drone.Shell;

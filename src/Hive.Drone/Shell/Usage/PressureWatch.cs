@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Hive.Drone.Desired;
+using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Usage;
 using Hive.Images;

@@ -9,12 +9,9 @@ namespace Hive.Drone.Shell;
 /// Tells which pods of this node hold a persistent volume. A pod holds it from its preparation until
 /// its containers have ended for ever. The links in the pods' directories are the record of that.
 /// </summary>
-internal sealed class ClaimHolders(IClaimFolders folders, Func<PodUid, string, string> volumePath, CsiVolumes csi)
+internal sealed class ClaimHolders(IClaimFolders folders, Func<PodUid, string, string> volumePath, CsiVolumes csi, PodViews views)
 {
     private readonly Gates _gates = new();
-
-    /// <summary>Returns the current pods. Set when the loop runs.</summary>
-    public Func<IReadOnlyList<PodView>> Pods { get; set; } = () => [];
 
     /// <summary>Lets a pod prepare a claim that is for one pod, unless another pod holds it. A kubelet does the same.</summary>
     public async Task<OrderOutcome> PrepareAloneAsync(DesiredPod pod, string claim, Func<Task<OrderOutcome>> prepare)
@@ -48,7 +45,7 @@ internal sealed class ClaimHolders(IClaimFolders folders, Func<PodUid, string, s
     public IEnumerable<string> WritersOf(string folder)
     {
         HashSet<PodUid> writers = [.. Holding(folder).Where(held => CanWrite(held.Pod.Pod.Spec, held.Volume)).Select(held => held.Pod.Uid)];
-        return Pods().Where(view => writers.Contains(view.Uid))
+        return views.Current.Where(view => writers.Contains(view.Uid))
             .SelectMany(view => view.Observed?.Containers ?? [])
             .Where(container => container.Phase == ContainerPhase.Running)
             .Select(container => container.RuntimeId);
@@ -72,7 +69,7 @@ internal sealed class ClaimHolders(IClaimFolders folders, Func<PodUid, string, s
 
     private IEnumerable<(DesiredPod Pod, Volume Volume, string Target)> Held()
     {
-        foreach (PodView view in Pods())
+        foreach (PodView view in views.Current)
         {
             if (view.Desired is not { } pod || view.Memory.HasLeftVolumes) continue;
             foreach (Volume volume in pod.Pod.Spec.Volumes.Where(volume => PodClaims.NameOf(pod.Name, volume) is not null))

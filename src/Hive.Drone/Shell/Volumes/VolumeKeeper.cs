@@ -15,11 +15,11 @@ internal sealed class VolumeKeeper
 
     public VolumeKeeper(
         string dataDirectory, ObjectSources sources, IQueenLink link, CsiVolumes csi, TimeProvider clock, long nodeMemoryBytes,
-        ImageVolumes images)
+        ImageVolumes images, PodViews views)
     {
         (_dataDirectory, _csi) = (dataDirectory, csi);
         Folders = new ClaimFolders(dataDirectory);
-        Holders = new ClaimHolders(Folders, VolumePath, csi);
+        Holders = new ClaimHolders(Folders, VolumePath, csi, views);
         Folders.Snapshots.WritersOf = Holders.WritersOf;
         _drivers =
         [

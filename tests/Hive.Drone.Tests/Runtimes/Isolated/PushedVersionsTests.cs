@@ -18,13 +18,14 @@ public sealed class PushedVersionsTests : IAsyncLifetime, IDisposable
     private static readonly byte[] Base = TestLayers.Of([TestLayers.File("base", "shared by all versions")]);
     private readonly StoreFolder _folder = new();
     private readonly FakeTimeProvider _clock = new(DateTimeOffset.UtcNow) { AutoAdvanceAmount = TimeSpan.FromSeconds(1) };
+    private readonly PodViews _views = new();
     private ProcessRuntime _runtime = null!;
     private PushedVersions _versions = null!;
 
     public async Task InitializeAsync()
     {
         _runtime = await ProcessRuntime.OpenAsync(PathOf("process"), Path.GetFileName(_folder.Folder), "boot", default);
-        _versions = new PushedVersions(PathOf("pushed"), _runtime, new SharedImages(PathOf("shared")), _clock);
+        _versions = new PushedVersions(PathOf("pushed"), _runtime, new SharedImages(PathOf("shared")), _clock, _views);
     }
 
     public async Task DisposeAsync() => await _runtime.DisposeAsync();
@@ -135,7 +136,7 @@ public sealed class PushedVersionsTests : IAsyncLifetime, IDisposable
         Digest version = await PushAsync("1");
         var pod = new Pod { Spec = new() { Volumes = [new() { Image = new() { Reference = Image } }] } };
         var uid = new PodUid("p");
-        _versions.Pods = () => [new PodView(uid, new(uid, pod, default), PodMemory.New, null)];
+        _views.Publish([new PodView(uid, new(uid, pod, default), PodMemory.New, null)]);
 
         Assert.False(await _versions.TryRemoveAsync(Image, default));
 
