@@ -1,5 +1,5 @@
 // The long work that the leader carries out. A page only begins, shows and cancels it.
-import { get, send } from './api.js';
+import { get, send, source } from './api.js';
 import { make } from './dom.js';
 import { alertOf, ask, button, grid, openDialog, soft } from './parts.js';
 import { repeat } from './timing.js';
@@ -81,14 +81,16 @@ export async function drain(node) {
 /**
  * Returns the operations that the caller may see. A queen of an earlier release, or a role that only reads, has none.
  * @param {AbortSignal} signal
- * @returns {Promise<Operation[]>}
+ * @returns {Promise<Operation[] | null>} Null while the queen has no leader.
  */
-export const readOperations = signal => get(OPERATIONS, { signal }).then(
-  list => list.items,
-  problem => [403, 404].includes(problem.code) ? [] : Promise.reject(problem));
+export async function readOperations(signal) {
+  if (!source.isCurrent) return null;
+  return get(OPERATIONS, { signal }).then(list => list.items, problem => [403, 404].includes(problem.code) ? [] : Promise.reject(problem));
+}
 
-/** @param {Operation[]} operations */
+/** @param {Operation[] | null} operations */
 export function tableOf(operations) {
+  if (!operations) return soft('Operations rest while the queens have no leader.');
   if (operations.length === 0) return [];
   /** @param {Operation} one */
   const cellsOf = one => [
