@@ -6,6 +6,7 @@ using Hive.Drone;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Shell;
 using Hive.Network;
+using Hive.Network.Keepers;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 using Hive.Platform;

@@ -14,6 +14,9 @@ namespace Hive.Network;
 /// <param name="cluster">Identifies the cluster: the fingerprint of its authority.</param>
 public sealed class NodeNames(string cluster, string node)
 {
+    /// <summary>Port of each node's DNS server, at the node's address in the pods' range.</summary>
+    public const int DnsPort = 10_053;
+
     /// <summary>Prefixes of the interfaces of all drones.</summary>
     public const string AnyPodLink = "hv", AnyWireGuard = "hwg";
 
@@ -23,7 +26,7 @@ public sealed class NodeNames(string cluster, string node)
     private readonly string _cluster = Hash(cluster);
 
     /// <summary>Prefix of the interfaces to this drone's pods.</summary>
-    public string PodLinks => AnyPodLink + _id;
+    public string PodLinkPrefix => AnyPodLink + _id;
 
     /// <summary>This drone's device of the encrypted network.</summary>
     public string WireGuard => AnyWireGuard + _id;
@@ -32,7 +35,7 @@ public sealed class NodeNames(string cluster, string node)
     /// The interface to the pod with this address. The last four bytes tell a node's pods apart in
     /// each family.
     /// </summary>
-    public string PodLink(IPAddress address) => PodLinks + Convert.ToHexStringLower(address.GetAddressBytes()[^4..]);
+    public string PodLink(IPAddress address) => PodLinkPrefix + Convert.ToHexStringLower(address.GetAddressBytes()[^4..]);
 
     /// <summary>The cluster's tunnel device. All drones of a cluster on the same machine share it.</summary>
     public string Tunnel => "hx" + _cluster;
@@ -47,7 +50,7 @@ public sealed class NodeNames(string cluster, string node)
     public int RouteMetric => 1024 + int.Parse(_id, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
 
     /// <summary>Label of this drone's own address in the pods' range.</summary>
-    public string GatewayLabel => "lo:" + PodLinks;
+    public string GatewayLabel => "lo:" + PodLinkPrefix;
 
     /// <summary>Label of the load balancer addresses for which this drone answers.</summary>
     public string BalancerLabel => "lo:hl" + _id;

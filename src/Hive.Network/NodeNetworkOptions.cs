@@ -1,7 +1,5 @@
 using System.Net;
 using Hive.Drone;
-using Hive.Network.Encryption;
-using Hive.Network.Kernel;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 using Hive.Platform.Loops;
@@ -36,7 +34,7 @@ public sealed record NodeNetworkOptions
     /// <summary>Told which queens live, whenever Services or their endpoints have changed.</summary>
     public Action<IReadOnlyList<Uri>> QueensSeen { get; init; } = _ => { };
 
-    /// <summary>The cluster's settings as last known. Call <see cref="NodeNetwork.SettingsChanged"/> after a change.</summary>
+    /// <summary>The cluster's settings as last known. Call <c>NodeNetwork.SettingsChanged</c> after a change.</summary>
     public Func<ClusterSettings> Settings { get; init; } = () => ClusterSettings.Defaults;
 
     /// <summary>Returns true once a queen has answered this process's request for the settings.</summary>
@@ -61,7 +59,7 @@ public sealed record NodeNetworkOptions
 
     internal EncryptionState Encryption { get; } = new();
 
-    /// <summary>Holds until <see cref="NodeNetwork.SessionChanged"/> is called.</summary>
+    /// <summary>Holds until <c>NodeNetwork.SessionChanged</c> is called.</summary>
     public NameStanding Standing { get; init; }
 
     public required ILogger Log { get; init; }

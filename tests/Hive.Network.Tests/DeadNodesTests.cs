@@ -1,5 +1,4 @@
 using Hive.Network.LoadBalancers;
-using Hive.Network.Routes;
 using Hive.Network.Services;
 using Hive.Objects;
 using Xunit;

@@ -3,6 +3,7 @@ using System.Net;
 using System.Text;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
+using Hive.Network.Keepers;
 using Hive.Objects;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;

@@ -1,5 +1,4 @@
 using System.Net;
-using Hive.Network.Pods;
 using Hive.Network.Routes;
 using Hive.Objects;
 using Xunit;

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Hive.Network.Kernel;
 using Hive.Network.Nftables;
 using Hive.Network.Pods;
 using Hive.TestKit;
@@ -94,12 +93,12 @@ public sealed class ReadBackTests : IAsyncLifetime
             Assert.Null(await firewall.ApplyAsync([], default));
             Assert.Null(await firewall.ApplyAsync([], default));
             Assert.Null(_repairs.Take());
-            string before = await RunAsync($"iptables -S HIVE-{names.PodLinks}");
-            await RunAsync($"iptables -R HIVE-{names.PodLinks} 1 -i {names.PodLinks}+ -j DROP");
+            string before = await RunAsync($"iptables -S HIVE-{names.PodLinkPrefix}");
+            await RunAsync($"iptables -R HIVE-{names.PodLinkPrefix} 1 -i {names.PodLinkPrefix}+ -j DROP");
 
             Assert.Null(await firewall.ApplyAsync([], default));
 
-            Assert.Equal(before, await RunAsync($"iptables -S HIVE-{names.PodLinks}"));
+            Assert.Equal(before, await RunAsync($"iptables -S HIVE-{names.PodLinkPrefix}"));
         }
         finally
         {

@@ -1,4 +1,3 @@
-using Hive.Network.Routes;
 using Xunit;
 
 namespace Hive.Network.Tests;

@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using Hive.Network.Encryption;
 using Hive.Network.LoadBalancers;
+using Hive.Network.Routes;
 using Hive.Objects;
 using Xunit;
 
@@ -181,7 +182,7 @@ public sealed class TunnelPlanTests
     [InlineData("10.42.1.0/24", "10.42.1.0/24", "")]
     [InlineData("10.217.0.2/32", "10.42.1.0/24 fd42::/64", "10.217.0.2/32")]
     public void Routes_cover_a_range_except_for_the_pods_of_this_machine(string range, string here, string parts) => Assert.Equal(
-        parts, string.Join(' ', Pods.AddressRange.Without(IPNetwork.Parse(range), [.. here.Split(' ').Select(IPNetwork.Parse)])));
+        parts, string.Join(' ', AddressRange.Without(IPNetwork.Parse(range), [.. here.Split(' ').Select(IPNetwork.Parse)])));
 
     private static Node Publish(int n, string address, int machine, params Node[] known)
     {

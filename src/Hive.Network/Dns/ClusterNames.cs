@@ -30,7 +30,7 @@ public sealed class ClusterNames
     {
         settings ??= ClusterSettings.Defaults;
         (_zones, _own) = (ClusterDomains.Of(settings), new OwnNames(settings.Get(SettingTable.DnsRecords)));
-        _nodes = (nodes ?? []).ToImmutableDictionary(node => node.Name, Routes.NodeRange.AddressesOf, StringComparer.Ordinal);
+        _nodes = (nodes ?? []).ToImmutableDictionary(node => node.Name, NodeRange.AddressesOf, StringComparer.Ordinal);
         _services = services.ToImmutableDictionary(Key, StringComparer.Ordinal);
         _shared = new SharedNames(_services.Values, namespaces ?? []);
         _byAlias = _services.Values.SelectMany(DnsAliases.Of, (service, alias) => (service, alias))

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 using Hive.Network.Feed;
 using Hive.Network.Kernel;
 using Hive.Network.LoadBalancers;
-using Hive.Network.Pods;
+using Hive.Network.Routes;
 using Hive.Objects;
 using Hive.Platform;
 using Hive.Platform.Netlink;

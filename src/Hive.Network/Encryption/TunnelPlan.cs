@@ -1,5 +1,5 @@
 using System.Net;
-using Hive.Network.Pods;
+using Hive.Network.Routes;
 
 namespace Hive.Network.Encryption;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Hive.Network.Kernel;
-using Hive.Network.Pods;
+using Hive.Network.Routes;
 using Hive.Platform.Netlink;
 
 namespace Hive.Network.Encryption;

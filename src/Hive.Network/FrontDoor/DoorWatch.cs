@@ -1,6 +1,5 @@
 using System.Net;
 using Hive.Network.Ingresses;
-using Hive.Network.Routes;
 using Hive.Objects;
 using Hive.Platform.Loops;
 

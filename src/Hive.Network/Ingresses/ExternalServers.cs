@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Hive.Network.Ingresses.Guards;
+using Hive.Network.Routes;
 using Hive.Objects;
 using Hive.Platform.Netlink;
 using Microsoft.AspNetCore.Http;
@@ -28,7 +28,7 @@ internal sealed class ExternalServers(bool isLocal)
         IEnumerable<string> ofProxy = state.Addresses.Select(one => one.Address);
         return
         [
-            .. options.PodRanges, .. options.ServiceRanges.All, .. options.MemberAddresses.Select(Pods.AddressRange.Only),
+            .. options.PodRanges, .. options.ServiceRanges.All, .. options.MemberAddresses.Select(AddressRange.Only),
             .. ofNodes.Concat(ofBalancers).Concat(ofProxy).Select(AddressText.AddressOrRange).OfType<IPNetwork>(),
         ];
     }

@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Net;
 using Hive.Drone;
+using Hive.Network.Keepers;
 using Hive.Network.LoadBalancers;
-using Hive.Network.Routes;
 using Hive.Network.Segment;
 
 namespace Hive.Network;

@@ -30,7 +30,7 @@ internal sealed class DnsKeeper(NetworkView view, NetworkMembers members, PodNet
     [
         .. NodeRange.Of(view.Nodes.All())
             .Where(range => range.Node != options.Node)
-            .Select(range => new Backend(AddressRange.Gateway(range.Pods), NodeNetwork.DnsPort, false)),
+            .Select(range => new Backend(AddressRange.Gateway(range.Pods), NodeNames.DnsPort, false)),
     ];
 
     /// <summary>Returns false if it must be tried again.</summary>
@@ -41,7 +41,7 @@ internal sealed class DnsKeeper(NetworkView view, NetworkMembers members, PodNet
         IPEndPoint? before = _address;
         try
         {
-            await ServeAsync(new IPEndPoint(gateway, NodeNetwork.DnsPort), run);
+            await ServeAsync(new IPEndPoint(gateway, NodeNames.DnsPort), run);
             return _server is not null;
         }
         finally

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Net;
 using Hive.Client.Kubernetes;
 using Hive.Network.Feed;
-using Hive.Network.Routes;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 using Hive.Platform.Loops;

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Hive.Network.Encryption;
 using Hive.Network.Pods;
 using Hive.Network.Policies;
-using Hive.Network.Routes;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 using Hive.Platform.Loops;

@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Sockets;
 using Hive.Network.Nftables;
 using Hive.Network.Pods;
-using Hive.Network.Routes;
 using Hive.Network.Services;
 using Hive.Network.Sharing;
 using Hive.Network.Userspace;

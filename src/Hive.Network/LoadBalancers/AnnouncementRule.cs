@@ -30,7 +30,7 @@ public static class AnnouncementRule
         Service[] balanced = [.. services.Where(IsAnnounced)];
         if (balanced.Length == 0) return [];
         string[] ready = [.. Candidates(nodes)];
-        HashSet<IPAddress> ofNodes = [.. nodes.SelectMany(Routes.NodeRange.AddressesOf)];
+        HashSet<IPAddress> ofNodes = [.. nodes.SelectMany(NodeRange.AddressesOf)];
         ILookup<string, EndpointSlice> byService = slices.ToLookup(ServiceKeys.Of, StringComparer.Ordinal);
         List<(IPAddress, string)> assigned = [];
         foreach (Service service in balanced)

@@ -1,5 +1,4 @@
 using System.Net;
-using Hive.Network.Routes;
 using Hive.Network.Services;
 using Hive.Objects;
 

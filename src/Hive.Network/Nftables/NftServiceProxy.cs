@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Hive.Network.Kernel;
 using Hive.Network.Services;
 using Hive.Objects.Contracts;
 

@@ -1,5 +1,3 @@
-using Hive.Network.Kernel;
-using Hive.Network.Sharing;
 using Hive.Objects.Contracts;
 using Hive.Platform.Netlink;
 

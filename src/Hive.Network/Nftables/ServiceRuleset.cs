@@ -22,7 +22,7 @@ public static class ServiceRuleset
     /// <summary>The table without any Service.</summary>
     public static string Skeleton(NodeNames names, NftFamily family)
     {
-        string table = names.Table("services"), pods = names.PodLinks + "*", ip = family.Table;
+        string table = names.Table("services"), pods = names.PodLinkPrefix + "*", ip = family.Table;
         return family.Delete(table) + $$"""
             table {{ip}} {{table}} {
               map {{ByAddress}} { type {{family.Type}} . inet_proto . inet_service : verdict; }

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
-using Hive.Network.Pods;
+using Hive.Network.Routes;
 
 namespace Hive.Network.Policies;
 

@@ -222,7 +222,7 @@ internal sealed class PolicyEnforcer : IDisposable
     private NftTable TableOf(NftFamily family) => _tables.TryGetValue(family, out NftTable? known)
         ? known
         : _tables[family] = new NftTable(
-            family, _table, PolicyRuleset.Skeleton(_names, NodeNetwork.DnsPort, family, _options.Ingress), _options.Repairs);
+            family, _table, PolicyRuleset.Skeleton(_names, NodeNames.DnsPort, family, _options.Ingress), _options.Repairs);
 
     /// <summary>Reports each invalid range once. Earlier releases stored policies with such ranges.</summary>
     private void ReportInvalid(NodePolicies policies)

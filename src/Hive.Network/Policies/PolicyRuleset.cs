@@ -36,7 +36,7 @@ public static class PolicyRuleset
     public static string Skeleton(NodeNames names, int dnsPort, NftFamily? family = null, IngressPorts? proxyPorts = null)
     {
         string ofProxy = string.Join(", ", new[] { 80, 443, proxyPorts?.Http ?? 80, proxyPorts?.Https ?? 443 }.Distinct());
-        string table = names.Table("policies"), pods = names.PodLinks + "*";
+        string table = names.Table("policies"), pods = names.PodLinkPrefix + "*";
         family ??= NftFamily.IPv4;
         string ip = family.Table;
         return family.Delete(table) + $$"""

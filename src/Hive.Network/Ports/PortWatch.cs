@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Hive.Network.Pods;
+using Hive.Network.Kernel;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 using Microsoft.Win32.SafeHandles;

@@ -1,5 +1,4 @@
 using System.Net;
-using Hive.Network.Pods;
 
 namespace Hive.Network.Routes;
 

@@ -88,7 +88,7 @@ internal sealed class NodeRoutes(NodeNames names, ILogger log)
         ? new PathChoice { TriesTunnel = true, UsesTunnel = present.Any(route => route.To == other.Pods && route.OnLink) }
         : default;
 
-    private static IPNetwork TrialOf(NodeRange node) => Pods.AddressRange.Only(node.Pods.BaseAddress);
+    private static IPNetwork TrialOf(NodeRange node) => AddressRange.Only(node.Pods.BaseAddress);
 
     /// <summary>Writes the routes to one node and adds their targets to <paramref name="wanted"/>. Returns the way in words.</summary>
     private string Connect(KernelPass pass, NodeTunnel tunnel, NodePath path, bool isNear, HashSet<IPNetwork> wanted)

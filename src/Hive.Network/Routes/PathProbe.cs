@@ -33,7 +33,7 @@ internal static class PathProbe
         {
             using var socket = new Socket(to.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { LingerState = new(true, 0) };
             socket.Bind(new IPEndPoint(from, 0));
-            await socket.ConnectAsync(to, NodeNetwork.DnsPort, limit.Token);
+            await socket.ConnectAsync(to, NodeNames.DnsPort, limit.Token);
             isConnected = true;
             limit.CancelAfter(AnswerTimeout);
             await SendFullPacketAsync(socket, limit.Token);

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Net;
-using Hive.Network.Routes;
 
 namespace Hive.Network.Services;
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using System.Net.Sockets;
+using Hive.Network.Routes;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 
@@ -181,7 +182,7 @@ public sealed record ServiceTable(ImmutableArray<ServicePortRule> Rules)
                     foreach (string text in endpoint.Addresses)
                     {
                         if (Parse(text, family) is not { } address || !reach.Reaches(endpoint, address)) continue;
-                        (isReady ? ready : leaving)[(Pods.AddressRange.OrderOf(address), number)] =
+                        (isReady ? ready : leaving)[(AddressRange.OrderOf(address), number)] =
                             (new Backend(address, number, reach.IsLocal(endpoint)), endpoint.Hints);
                     }
                 }

@@ -8,7 +8,7 @@ namespace Hive.Doctor;
 internal sealed class NetworkCheck : ICheck
 {
     private const string Firewall = "firewall";
-    private static readonly string Tunnel = $"; with encryptPodNetwork, also open UDP port {Network.NodeNetwork.WireGuardPort}";
+    private static readonly string Tunnel = $"; with encryptPodNetwork, also open UDP port {Network.Keepers.NodeNetwork.WireGuardPort}";
 
     public async Task<IReadOnlyList<Finding>> LookAsync(Patient patient, CancellationToken cancellation)
     {

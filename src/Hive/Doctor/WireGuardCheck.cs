@@ -1,5 +1,5 @@
 using Hive.Commands.Health;
-using Hive.Network;
+using Hive.Network.Keepers;
 
 namespace Hive.Doctor;
 

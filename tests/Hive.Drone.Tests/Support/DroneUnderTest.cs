@@ -5,7 +5,6 @@ using Hive.Client.Connections;
 using Hive.Drone.Shell;
 using Hive.Network;
 using Hive.Network.Pods;
-using Hive.Network.Routes;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 using Hive.Platform.Loops;

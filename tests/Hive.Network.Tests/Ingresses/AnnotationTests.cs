@@ -2,7 +2,6 @@ using System.Net;
 using FsCheck;
 using FsCheck.Fluent;
 using Hive.Network.Ingresses;
-using Hive.Network.Ingresses.Guards;
 using Hive.Objects;
 using Xunit;
 using static Hive.Network.Tests.Ingresses.Site;

@@ -8,7 +8,6 @@ using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Network.FrontDoor;
-using Hive.Network.Ingresses;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 using Hive.Platform.Loops;

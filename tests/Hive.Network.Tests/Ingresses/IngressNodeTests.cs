@@ -5,7 +5,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
-using Hive.Network.Ingresses;
+using Hive.Network.FrontDoor;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 using Hive.Platform.Loops;

@@ -1,6 +1,5 @@
 using System.Net;
 using Hive.Network.Ingresses;
-using Hive.Network.Ingresses.Guards;
 using Hive.Objects;
 using Hive.TestKit;
 using Microsoft.AspNetCore.Http;

@@ -83,7 +83,7 @@ internal sealed class AddressesRun : IRun
     private void Repair()
     {
         (_leader.IsUp, _leader.LongestLag, _segment.HasStranger) = (true, Look, false);
-        RunFor(2 * Hive.Network.Ingresses.AddressKeeper.HandOverPatience + TimeSpan.FromSeconds(1));
+        RunFor(2 * Hive.Network.Keepers.AddressKeeper.HandOverPatience + TimeSpan.FromSeconds(1));
         foreach (SimHolder machine in _segment.Machines)
         {
             (machine.IsLinked, machine.ReachesQueens, machine.Serves, machine.IsCordoned) = (true, true, true, false);

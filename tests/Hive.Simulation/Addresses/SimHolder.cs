@@ -1,6 +1,7 @@
 using System.Net;
 using Hive.Network;
 using Hive.Network.Ingresses;
+using Hive.Network.Keepers;
 using Hive.Network.Segment;
 using Hive.Objects;
 using Hive.Simulation.World;

@@ -1,7 +1,6 @@
 using System.Net;
 using Hive.Network;
 using Hive.Network.Encryption;
-using Hive.Network.Kernel;
 using Hive.Objects;
 using Hive.Simulation.World;
 

@@ -10,7 +10,7 @@ using Hive.Etcd;
 using Hive.Hosting.AsEtcd;
 using Hive.Installation;
 using Hive.Local;
-using Hive.Network;
+using Hive.Network.Keepers;
 using Hive.Objects;
 using Hive.Queen;
 using Hive.Store;

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
 using System.Net.Sockets;
-using Hive.Network.Pods;
 using Hive.Network.Routes;
 using Hive.Network.Services;
 using Hive.Objects;

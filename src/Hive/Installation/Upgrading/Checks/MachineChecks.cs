@@ -1,7 +1,7 @@
 using System.Net;
 using Hive.Configuration;
+using Hive.Network;
 using Hive.Network.FrontDoor;
-using Hive.Network.Routes;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 using Hive.Upgrades;

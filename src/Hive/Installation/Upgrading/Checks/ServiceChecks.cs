@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using Hive.Network;
 using Hive.Network.Dns;
-using Hive.Network.Pods;
 using Hive.Network.Routes;
 using Hive.Objects;
 using Hive.Upgrades;
@@ -38,7 +37,7 @@ internal sealed class ServiceChecks(IReadOnlyList<Service> services, IEnumerable
     public IEnumerable<ServingCheck> OfNames(Node node)
     {
         if (NodeRange.Of([node]) is not [var range, ..]) yield break;
-        var own = new IPEndPoint(AddressRange.Gateway(range.Pods), NodeNetwork.DnsPort);
+        var own = new IPEndPoint(AddressRange.Gateway(range.Pods), NodeNames.DnsPort);
         foreach ((Service service, IPAddress address) in Addresses())
         {
             IPEndPoint server = service is { Namespace: "kube-system", Name: "kube-dns" } ? new(address, DnsPort) : own;

@@ -1,4 +1,4 @@
-namespace Hive.Network.Kernel;
+namespace Hive.Network;
 
 /// <summary>
 /// Collects the names of things that another program removed from the kernel and that the drone

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using Hive.Network.Pods;
+using Hive.Network.Routes;
 using Hive.Objects;
 
-namespace Hive.Network.Routes;
+namespace Hive.Network.Keepers;
 
 /// <summary>
 /// Probes the paths to the pods of other nodes: a working path every 3 to 10 s, a failing one every second.

@@ -2,14 +2,15 @@ using System.Net.Security;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Network.Feed;
-using Hive.Network.FrontDoor;
+using Hive.Network.Ingresses;
 using Hive.Network.Ingresses.Guards;
+using Hive.Network.Keepers;
 using Hive.Network.Services;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 using Hive.Platform.Loops;
 
-namespace Hive.Network.Ingresses;
+namespace Hive.Network.FrontDoor;
 
 /// <summary>
 /// The Ingress part of a node. Watches Ingresses, runs the proxy with its certificates, and

@@ -1,7 +1,7 @@
 using System.Net;
 using Hive.Objects;
 
-namespace Hive.Network.Ingresses.Guards;
+namespace Hive.Network.Ingresses;
 
 /// <summary>Counts the requests of each caller of an Ingress with <see cref="CallerLimits"/>. Its size is bounded.</summary>
 internal sealed class CallerLimiter(TimeProvider clock)

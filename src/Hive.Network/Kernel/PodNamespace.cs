@@ -1,7 +1,7 @@
 using Hive.Platform;
 using Microsoft.Win32.SafeHandles;
 
-namespace Hive.Network.Pods;
+namespace Hive.Network.Kernel;
 
 /// <summary>
 /// The network namespace of a pod. The path alone does not identify it, because the path can contain

@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Hive.Objects;
 
-namespace Hive.Network.Routes;
+namespace Hive.Network;
 
 /// <summary>The location of a node's pods in one address family.</summary>
 /// <param name="Address">The node's primary address, which can be of another family.</param>

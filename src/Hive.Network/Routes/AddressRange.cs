@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 
-namespace Hive.Network.Pods;
+namespace Hive.Network.Routes;
 
 /// <summary>The addresses that a node may assign to its pods. Pure.</summary>
 public static class AddressRange

@@ -1,7 +1,6 @@
-using Hive.Network.Nftables;
 using Hive.Objects.Contracts;
 
-namespace Hive.Network.Sharing;
+namespace Hive.Network.Nftables;
 
 /// <summary>
 /// Leaves the objects out of a table whose rules the kernel rejects. A table is written in one

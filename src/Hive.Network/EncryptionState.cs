@@ -1,4 +1,6 @@
-namespace Hive.Network.Encryption;
+using Hive.Network.Encryption;
+
+namespace Hive.Network;
 
 /// <summary>What the other parts of a node's network must know about <see cref="EncryptedNetwork"/>.</summary>
 internal sealed class EncryptionState

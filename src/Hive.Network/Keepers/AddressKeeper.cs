@@ -2,14 +2,15 @@ using System.Net;
 using System.Net.Sockets;
 using Hive.Drone;
 using Hive.Drone.Session;
+using Hive.Network.FrontDoor;
+using Hive.Network.Ingresses;
 using Hive.Network.LoadBalancers;
 using Hive.Network.Nftables;
-using Hive.Network.Routes;
 using Hive.Network.Segment;
 using Hive.Objects;
 using Hive.Platform.Loops;
 
-namespace Hive.Network.Ingresses;
+namespace Hive.Network.Keepers;
 
 /// <summary>
 /// Answers for each address of the proxy when <see cref="AddressHoldings"/> says so. The kernel drops an address
@@ -156,7 +157,7 @@ internal sealed class AddressKeeper(NetworkView view, SegmentProbe probe, NodeNa
             from former in view.Nodes.All().Where(node => node.Name == holding.State.FormerHolder)
             from address in NodeRange.AddressesOf(former).Where(one => one.AddressFamily == AddressFamily.InterNetwork).Take(1)
             select (holding.Address, address);
-        string rules = AddressRules.HandOver(names, [.. moves]);
+        string rules = Ingresses.AddressRules.HandOver(names, [.. moves]);
         if (rules == _handOver) return;
         string? problem = await NftCommand.ApplyAsync(rules, cancellation);
         if (problem is not null) options.Log.ConnectionsNotHandedOver(problem);

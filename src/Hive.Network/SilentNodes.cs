@@ -1,4 +1,6 @@
-namespace Hive.Network.Routes;
+using Hive.Network.Routes;
+
+namespace Hive.Network;
 
 /// <summary>
 /// Finds the nodes that have answered probes and no longer do. One that has never answered may have a

@@ -1,9 +1,10 @@
 using System.Text;
 using Hive.Network.Feed;
+using Hive.Network.Ingresses.Guards;
 using Hive.Objects;
 using Microsoft.AspNetCore.Http;
 
-namespace Hive.Network.Ingresses.Guards;
+namespace Hive.Network.Ingresses;
 
 /// <summary>Checks source ranges, passwords and external authentication, in this order, as nginx does.</summary>
 internal sealed class RouteGuard(Func<SecretName, PasswordSecret?> passwords, PodClient pods, bool isLocal) : IDisposable

@@ -1,4 +1,4 @@
-namespace Hive.Network.Routes;
+namespace Hive.Network;
 
 /// <summary>
 /// Finds the nodes that this node takes as dead while no queen can decide that. A node that has never

@@ -4,7 +4,7 @@ using Hive.Objects;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 
-namespace Hive.Network.Ingresses.Guards;
+namespace Hive.Network.Ingresses;
 
 /// <summary>Asks the server of <c>auth-url</c> about a request, with the headers that ingress-nginx sends.</summary>
 /// <param name="isLocal">True if the server may be on a loopback address, because only this machine can call the proxy.</param>

@@ -5,20 +5,18 @@ using Hive.Drone;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Session;
 using Hive.Network.Encryption;
-using Hive.Network.Ingresses;
-using Hive.Network.Kernel;
+using Hive.Network.FrontDoor;
 using Hive.Network.LoadBalancers;
 using Hive.Network.Pods;
 using Hive.Network.Policies;
 using Hive.Network.Ports;
-using Hive.Network.Routes;
 using Hive.Network.Segment;
 using Hive.Network.Services;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 using Hive.Platform.Loops;
 
-namespace Hive.Network;
+namespace Hive.Network.Keepers;
 
 /// <summary>
 /// The network of a node. Connects its pods, maintains routes to the pods of other nodes, and
@@ -34,9 +32,6 @@ public sealed class NodeNetwork : IAsyncDisposable
 
     /// <summary>The UDP port of the encrypted network.</summary>
     public const int WireGuardPort = TunnelDevice.FirstPort;
-
-    /// <summary>Port of each node's DNS server, at the node's address in the pods' range.</summary>
-    public const int DnsPort = 10_053;
 
     private readonly PodNetwork? _pods;
     private readonly EncryptedNetwork _encrypted;
