@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization;
 
 namespace Hive.Operations;
@@ -47,6 +48,7 @@ public abstract record Workflow
     public virtual IEnumerable<string> Preview(Facts facts) => [];
 
     /// <exception cref="OperationRefusal">A check has failed, or a question was refused.</exception>
+    [SuppressMessage("Naming", "CA1716", Justification = "No code in Visual Basic uses this project.")]
     public abstract Decision Next(Facts facts);
 
     /// <summary>Takes the place of <see cref="Next"/> after a user has cancelled the operation.</summary>

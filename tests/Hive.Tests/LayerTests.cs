@@ -103,9 +103,9 @@ public sealed partial class LayerTests
             from home in homes[type]
             select (From: folder, To: home, Text: $"{source.Key} uses {type}")).ToArray();
 
-        ILookup<string?, string?> next = uses.DistinctBy(use => (use.From, use.To)).ToLookup(use => use.From, use => use.To);
+        var next = uses.DistinctBy(use => (use.From, use.To)).ToLookup(use => use.From, use => use.To);
         bool Reaches(string? start, string? goal, HashSet<string?> seen) =>
-            start == goal || (seen.Add(start) && next[start].Any(folder => Reaches(folder, goal, seen)));
+            start == goal || (seen.Add(start) && next[start!].Any(folder => Reaches(folder, goal, seen)));
         return [.. uses.Where(use => Reaches(use.To, use.From, [])).Select(use => use.Text)];
     }
 

@@ -1,6 +1,9 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace Hive.Operations;
 
 /// <summary>The cluster has refused a question or a step, or a check has failed. The message is one line for the user.</summary>
+[SuppressMessage("Naming", "CA1710", Justification = "The facts of a decision also hold refusals as values.")]
 public class OperationRefusal(string message) : Exception(message)
 {
     public const int Unauthorized = 401;

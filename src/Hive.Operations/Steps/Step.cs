@@ -1,9 +1,11 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Nodes;
 
 namespace Hive.Operations;
 
 /// <summary>One effect of an operation. A step may run twice, because a leader can fail before it has recorded the result.</summary>
 /// <param name="Subject">Tells this step from others.</param>
+[SuppressMessage("Naming", "CA1716", Justification = "No code in Visual Basic uses this project.")]
 public abstract record Step(string Subject)
 {
     /// <summary>Fails if another object has taken the name.</summary>

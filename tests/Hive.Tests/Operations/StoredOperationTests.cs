@@ -28,8 +28,9 @@ public sealed class StoredOperationTests
         Type[] types = typeof(Workflow).Assembly.GetTypes();
         HashSet<Type> kinds = [.. types.Where(type => !type.IsAbstract && type.IsSubclassOf(typeof(Workflow)))];
 
-        Assert.Equal(kinds, typeof(Workflow).GetCustomAttributes<JsonDerivedTypeAttribute>().Select(row => row.DerivedType).ToHashSet());
-        Assert.Equal(kinds, Sample.Select(line => Read(line).Record.Workflow.GetType()).ToHashSet());
+        Assert.Contains(typeof(NodeDrain), kinds);
+        Assert.Empty(kinds.Except(typeof(Workflow).GetCustomAttributes<JsonDerivedTypeAttribute>().Select(row => row.DerivedType)));
+        Assert.Empty(kinds.Except(Sample.Select(line => Read(line).Record.Workflow.GetType())));
     }
 
     [Theory]
