@@ -67,8 +67,8 @@ public sealed record ClaimMove(string Namespace, string Claim, string Node) : Wo
             string line = $"its original stays on {former}, and `hive volume list` shows it";
             return new Decision.Run(Step.Annotate(bound.Volume, (VolumeMove.From, null)), Success: line);
         }
-        string stays = $"{Claim} stays on {bound.Node}";
-        return new Decision.Done().Say(bound.Node == Node ? stays : $"{stays}. If {Node} has got a copy, `hive volume list` shows it");
+        if (bound.Node == Node) return new Decision.Done().Say($"{Claim} is on {Node} already, and stays there");
+        return new Decision.Done().Say($"{Claim} stays on {bound.Node}. If {Node} has got a copy, `hive volume list` shows it");
     }
 
     /// <summary>A move that cannot go on gives up, so that the pods run again where they were.</summary>
@@ -76,19 +76,15 @@ public sealed record ClaimMove(string Namespace, string Claim, string Node) : Wo
     {
         if (!HasBegun) return base.Refused(refusal, facts);
         if (refusal.Code == OperationRefusal.Locked) return new Decision.Wait(refusal.Message);
-        if (refusal.Code == OperationRefusal.NotFound && IsClaimGone(facts)) return Decision.Fail(refusal.Message);
+        if (refusal.Code == OperationRefusal.NeedsUser) return new Decision.Hindered(refusal.Message);
 
         bool hasWaited = facts.HinderedFor >= OperationLimits.Patience;
         bool isFinal = refusal.Code == 0 || MessageParts.SaysDiskIsFull(refusal.Message);
-        bool givesUp = Failure is null && !facts.IsAdopted && !refusal.LacksRights && (isFinal || hasWaited);
+        bool givesUp = Failure is null && !refusal.LacksRights && (isFinal || hasWaited);
         return givesUp ? new Decision.Advance(this with { Failure = refusal.Message }) : new Decision.Hindered(refusal.Message);
     }
 
-    private bool IsClaimGone(Facts facts)
-    {
-        var question = new Question.OneObject(KindOf<PersistentVolumeClaim>.Definition, Namespace, Claim);
-        return facts.RefusalOf(question) is { Code: OperationRefusal.NotFound };
-    }
+    private protected override (string Namespace, string Name)? NameClaim() => (Namespace, Claim);
 
     private void CheckOtherWork(PersistentVolume volume)
     {
@@ -133,7 +129,7 @@ public sealed record ClaimMove(string Namespace, string Claim, string Node) : Wo
         if (CopiedAt == version) return MarkVerified(bound, exists: true, Moved!);
 
         bool waitsForPods = facts.Mutant != OperationMutant.CopyIgnoresWriter;
-        if (waitsForPods && RestartPods(facts, bound, bound.Node, "copy") is { } restart) return OrGiveUp(restart, facts);
+        if (waitsForPods && StopPods(facts, bound) is { } stopping) return OrGiveUp(stopping, facts);
         FolderFacts original = DescribeOriginal(facts, bound);
         if (waitsForPods && original.Pod is not null)
         {
@@ -146,6 +142,15 @@ public sealed record ClaimMove(string Namespace, string Claim, string Node) : Wo
         return new Decision.Run(copy, this with { CopiedAt = version, Moved = entry }, $"the copy on {Node} is verified");
     }
 
+    /// <summary>Returns null when no pod is left on the volume's node. An adopted move only waits for those that are deleted.</summary>
+    private Decision? StopPods(Facts facts, BoundClaim bound)
+    {
+        if (!facts.IsAdopted) return RestartPods(facts, bound, bound.Node, "copy");
+        Pod[] left = [.. facts.UsersOf(bound.Claim).Where(pod => pod.Spec.NodeName == bound.Node)];
+        if (left.FirstOrDefault(pod => pod.Metadata.DeletionTimestamp is null) is { } kept) throw PodRestart.StillRuns(kept);
+        return left is [var first, ..] ? PodRestart.AwaitEnd(facts, first) : null;
+    }
+
     /// <summary>The binder then gives the volume to the node.</summary>
     private Decision.Run MarkVerified(BoundClaim bound, bool exists, ClaimEntry entry)
     {
@@ -156,7 +161,7 @@ public sealed record ClaimMove(string Namespace, string Claim, string Node) : Wo
 
     private Decision OrGiveUp(Decision decision, Facts facts)
     {
-        if (decision is not Decision.Hindered hindered || facts.IsAdopted) return decision;
+        if (decision is not Decision.Hindered hindered) return decision;
         return facts.HinderedFor < OperationLimits.Patience ? decision : new Decision.Advance(this with { Failure = hindered.Reason });
     }
 
@@ -200,7 +205,8 @@ public sealed record ClaimMove(string Namespace, string Claim, string Node) : Wo
         if (NodeReadiness.IsSilent(node)) throw new OperationRefusal($"{former} is silent");
 
         // The scheduler may have placed a pod there just as the move began.
-        if (RestartPods(facts, bound, former, "removal") is { } restart) return restart;
+        bool hasPods = facts.UsersOf(bound.Claim).Any(pod => pod.Spec.NodeName == former);
+        if ((hasPods || !facts.IsAdopted) && RestartPods(facts, bound, former, "removal") is { } restart) return restart;
         if (!facts.Describe(bound.Folder, former).Exists) return forget;
 
         bool lacksCopy = LocalStorage.HasData(bound.Volume) && !facts.Describe(bound.Folder, bound.Node).Exists;

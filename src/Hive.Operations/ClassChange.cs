@@ -32,6 +32,8 @@ public sealed record ClassChange(string Namespace, string Claim, bool ToStandby)
         return order is null ? new Decision.Advance(ordered) : new Decision.Run(bound.Order(order), ordered);
     }
 
+    private protected override (string Namespace, string Name)? NameClaim() => (Namespace, Claim);
+
     private static bool IsBecomingLocal(StandbyRecord? record) =>
         record is { Change.Kind: StandbyChangeKind.ToLocal, IsStarted: true, IsEnded: false, IsUnconfirmed: false };
 

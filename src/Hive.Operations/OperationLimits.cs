@@ -13,7 +13,10 @@ public static class OperationLimits
 
     public static readonly TimeSpan KeepEnded = TimeSpan.FromDays(1);
 
-    public const int Running = 64;
+    public const int Running = 128;
+
+    /// <summary>Less than <see cref="Running"/>, so that one account cannot block the others.</summary>
+    public const int RunningOfUser = 32;
 
     /// <summary>Older ones are deleted early.</summary>
     public const int Ended = 64;

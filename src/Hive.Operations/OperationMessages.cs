@@ -68,7 +68,7 @@ public sealed partial class OperationJson : JsonSerializerContext
     {
         try
         {
-            return JsonSerializer.Deserialize(json, TypeOf<T>());
+            return HasNullItem(json) ? null : JsonSerializer.Deserialize(json, TypeOf<T>());
         }
         catch (Exception wrong) when (wrong is JsonException or NotSupportedException)
         {
@@ -79,6 +79,17 @@ public sealed partial class OperationJson : JsonSerializerContext
     /// <exception cref="OperationRefusal">The answer has another form.</exception>
     public static T ReadAnswer<T>(JsonNode answer) where T : class =>
         Read<T>(HiveJson.WriteNode(answer)) ?? throw new OperationRefusal("the server's answer cannot be read");
+
+    /// <summary>The serializer refuses null for a member, but not for an item of a list.</summary>
+    private static bool HasNullItem(ReadOnlySpan<byte> json)
+    {
+        var reader = new Utf8JsonReader(json);
+        for (JsonTokenType former = JsonTokenType.None; reader.Read(); former = reader.TokenType)
+        {
+            if (reader.TokenType == JsonTokenType.Null && former != JsonTokenType.PropertyName) return true;
+        }
+        return false;
+    }
 
     private static JsonTypeInfo<T> TypeOf<T>() => (JsonTypeInfo<T>)Default.GetTypeInfo(typeof(T))!;
 }

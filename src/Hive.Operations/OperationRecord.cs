@@ -41,7 +41,7 @@ public sealed record OperationRecord(Workflow Workflow, TimeSpan Began)
         Invariant.Check(!HasEnded);
         try
         {
-            Decision decision = IsCancelling ? Workflow.Cancel(facts) : Workflow.Next(facts);
+            Decision decision = Workflow.CheckClaim(facts) ?? (IsCancelling ? Workflow.Cancel(facts) : Workflow.Next(facts));
             OperationRefusal? earlier = decision is Decision.Run run ? facts.RefusalOf(run.Step) : null;
             return earlier is null ? decision : Refused(earlier, facts);
         }
@@ -102,7 +102,8 @@ public sealed record OperationRecord(Workflow Workflow, TimeSpan Began)
         bool hasWaited = facts.HinderedFor >= OperationLimits.Patience;
         bool isAbandoned = refusal.LacksRights && (hasWaited || IsCancelling) && !IsAdopted && Workflow.HoldsPodsAway();
         if (isAbandoned) return new Decision.Abandon().Warn(refusal.Message);
-        if (IsCancelling) return refusal.IsPassing || !hasWaited ? new Decision.Hindered(refusal.Message) : Decision.Fail(refusal.Message);
+        bool mayPass = refusal.IsPassing || (!hasWaited && refusal.Code != OperationRefusal.NeedsUser);
+        if (IsCancelling) return mayPass ? new Decision.Hindered(refusal.Message) : Decision.Fail(refusal.Message);
 
         Decision decision = Workflow.Refused(refusal, facts);
         Invariant.Check(decision is not Decision.Run);

@@ -63,6 +63,9 @@ public sealed class PodRestart(Facts facts, PersistentVolume volume, IReadOnlyLi
         throw new OperationRefusal($"the pod {pod.Name} could not be created again: {refusal.Message}");
     }
 
+    /// <summary>Anyone who may annotate a volume can make the cluster adopt a move. That must stop no pod.</summary>
+    public static OperationRefusal StillRuns(Pod pod) => new($"the pod {pod.Name} runs, and the cluster stops no pod in its own name");
+
     /// <summary>Returns the decision to wait for a deleted pod.</summary>
     public static Decision AwaitEnd(Facts facts, Pod pod)
     {
@@ -83,7 +86,10 @@ public sealed class PodRestart(Facts facts, PersistentVolume volume, IReadOnlyLi
     }
 
     private static OperationRefusal NeedsUser(string pod) =>
-        new($"the pod {pod} has no controller, and the cluster creates no pod in its own name; repeat the command");
+        new($"the pod {pod} has no controller, and the cluster creates no pod in its own name; repeat the command")
+        {
+            Code = OperationRefusal.NeedsUser,
+        };
 
     private static bool IsDeleted(Pod pod) => pod.Metadata.DeletionTimestamp is not null;
 
@@ -121,6 +127,7 @@ public sealed class PodRestart(Facts facts, PersistentVolume volume, IReadOnlyLi
         bool NeedsDeletion(Pod pod) => !IsDeleted(pod) || (IsNodeGone && pod.Metadata.DeletionGracePeriodSeconds != 0);
 
         if (left.FirstOrDefault(NeedsDeletion) is not { } next) return null;
+        if (facts.IsAdopted && next.Status.Phase != PodPhase.Pending) throw StillRuns(next);
         if (IsBare(next) && !IsDeleted(next)) CheckSuccessor(facts, next);
         string line = IsAfterRestore ? $"{next.Namespace}/{next.Name}: replacing this pod" : $"stopping the pod {next.Name}";
         return new Decision.Run(new Step.Delete(next, AtOnce: IsNodeGone)).Say(line);

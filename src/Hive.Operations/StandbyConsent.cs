@@ -43,6 +43,8 @@ public sealed record StandbyConsent(string Namespace, string Claim, StandbyProbl
         return new Decision.Done().Say($"{Claim} is on {record?.Primary}");
     }
 
+    private protected override (string Namespace, string Name)? NameClaim() => (Namespace, Claim);
+
     private bool IsOnAcceptedCopy(StandbyRecord? record) => record is { Setback: null } && record.Primary == Shown.Offer;
 
     private Decision Order(BoundClaim bound)

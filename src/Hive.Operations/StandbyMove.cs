@@ -45,6 +45,8 @@ public sealed record StandbyMove(string Namespace, string Claim, string Node) : 
         return new PodRestart(facts, bound.Volume, []).Next() ?? new Decision.Done().Say($"{Claim} stays on {record.Primary}");
     }
 
+    private protected override (string Namespace, string Name)? NameClaim() => (Namespace, Claim);
+
     private static bool HasEnded(StandbyRecord? record) => record?.Target is null && !IsBeingPromoted(record);
 
     private Decision Order(Facts facts, BoundClaim bound)

@@ -26,13 +26,16 @@ public abstract record Workflow
     /// <summary>The pods that the workflow has chosen to stop, for each occasion. Their successors are left alone.</summary>
     public IReadOnlyList<ChosenPods> Stopped { get => field ?? []; init; }
 
+    /// <summary>The UID of the claim that <see cref="NameClaim"/> names. Null before the first decision.</summary>
+    public string? ClaimUid { get; init; }
+
     /// <summary>Names the work for the user. Two workflows with one description have the same goal.</summary>
     public abstract string Describe();
 
     /// <summary>The rights without which the leader does not take the work. Each step needs its own rights too.</summary>
     public abstract IEnumerable<RequiredRight> ListRights();
 
-    /// <summary>The claims that no other operation may have meanwhile, as NAMESPACE/NAME.</summary>
+    /// <summary>The claims that no other operation may have meanwhile, as NAMESPACE/NAME. The name * stands for all.</summary>
     public virtual IEnumerable<string> ListClaims() => [];
 
     /// <summary>True if this work ends a running one for the same claim, instead of being refused.</summary>
@@ -60,6 +63,19 @@ public abstract record Workflow
     /// <summary>Decides what follows from a refusal that <see cref="Next"/> has not handled. It orders no step.</summary>
     public virtual Decision Refused(OperationRefusal refusal, Facts facts) =>
         refusal.IsPassing ? new Decision.Hindered(refusal.Message) : Decision.Fail(refusal.Message);
+
+    /// <summary>Remembers the claim, and fails if it is deleted or replaced later. Returns null if the work may go on.</summary>
+    internal Decision? CheckClaim(Facts facts)
+    {
+        if (NameClaim() is not var (space, name)) return null;
+        string? present = facts.Find<PersistentVolumeClaim>(space, name)?.Metadata.Uid;
+        if (present == ClaimUid) return null;
+        if (ClaimUid is null) return new Decision.Advance(this with { ClaimUid = present });
+        return Decision.Fail($"the claim {name} was deleted meanwhile; `hive volume list` shows where its data is");
+    }
+
+    /// <summary>Names the claim that must stay the same object until the work ends. Returns null if there is none.</summary>
+    private protected virtual (string Namespace, string Name)? NameClaim() => null;
 
     /// <summary>Returns null until <see cref="Choose"/> has recorded the pods of this occasion.</summary>
     private protected ChosenPods? FindChosen(string occasion) => Stopped.FirstOrDefault(chosen => chosen.Occasion == occasion);

@@ -201,6 +201,7 @@ internal enum Mutant
     CopyIgnoresWriter,
     HoldIsKept,
     DrainNeedsMoreRights,
+    SilentNodeIsAwaited,
 }
 
 /// <summary>Implements the mutants of the shell.</summary>

@@ -13,6 +13,8 @@ internal sealed class OperationDesk(IQueen queen, StoreClient store, OperationSt
 
     private static readonly StatusError Busy = new(409, "Conflict", "the operations are changing; repeat this command");
 
+    private static readonly StatusError TooMany = new(409, "Conflict", "too many operations run; `hive operation list` shows yours");
+
     /// <summary>The time of the log, which all queens share. It stands still while there is no leader.</summary>
     public TimeSpan Now => TimeSpan.FromTicks(queen.Now.Log.Ticks);
 
@@ -28,7 +30,7 @@ internal sealed class OperationDesk(IQueen queen, StoreClient store, OperationSt
             OperationEntry[] rivals = [.. running.Where(entry => AreRivals(entry.Record.Workflow, request.Workflow))];
             if (rivals is [var only] && CanJoin(request, only) && maySee(only)) return only;
             if (rivals.FirstOrDefault(rival => !CanReplace(request, rival)) is { } kept) return Refusal(kept);
-            if (running.Length - rivals.Length >= OperationLimits.Running) return StatusErrors.Overloaded;
+            if (IsFull([.. running.Except(rivals)], creator)) return TooMany;
 
             var record = new OperationRecord(request.Workflow, Now) { IsCancelling = request.Cancels };
             OperationEntry created = NewEntry(at, record, creator);
@@ -49,6 +51,13 @@ internal sealed class OperationDesk(IQueen queen, StoreClient store, OperationSt
 
         OperationEntry created = NewEntry(at, new OperationRecord(workflow, Now) { IsAdopted = true }, Creators.Cluster);
         return (await records.CreateAsync(at, created, attachment: null, replaced: [], term, cancellation)).Error;
+    }
+
+    /// <summary>Lists the other running operations with the same goal. A repeated drain has them.</summary>
+    public OperationEntry[] ListTwins(StoreSnapshot at, OperationEntry entry)
+    {
+        var same = new OperationRequest(entry.Record.Workflow);
+        return [.. records.List(at).Where(other => other.Id != entry.Id && !other.Record.HasEnded && HasSameGoal(same, other))];
     }
 
     /// <summary>A cancellation keeps the creator's rights, because the creator has written the workflow whose steps it runs.</summary>
@@ -76,7 +85,16 @@ internal sealed class OperationDesk(IQueen queen, StoreClient store, OperationSt
     private static string? FindCancelRefusal(OperationRecord record) =>
         record.HasEnded ? "it has ended" : record.Workflow.FindCancelRefusal();
 
-    private static bool AreRivals(Workflow one, Workflow other) => one.ListClaims().Intersect(other.ListClaims()).Any();
+    private static bool IsFull(OperationEntry[] running, OperationCreator creator) => running.Length >= OperationLimits.Running
+        || running.Count(entry => entry.Stored.Creator.User.Name == creator.User.Name) >= OperationLimits.RunningOfUser;
+
+    private static bool AreRivals(Workflow one, Workflow other) => HasClaimOf(one, other) || HasClaimOf(other, one);
+
+    private static bool HasClaimOf(Workflow holder, Workflow other)
+    {
+        HashSet<string> held = [.. holder.ListClaims()];
+        return other.ListClaims().Any(claim => held.Contains(claim) || held.Contains($"{claim.Split('/')[0]}/*"));
+    }
 
     private static bool HasSameGoal(OperationRequest request, OperationEntry running)
     {
@@ -84,7 +102,7 @@ internal sealed class OperationDesk(IQueen queen, StoreClient store, OperationSt
         return present.GetType() == request.Workflow.GetType() && present.Describe() == request.Workflow.Describe();
     }
 
-    /// <summary>A plan of objects is never the same, because its user has read another preview.</summary>
+    /// <summary>True if the request may follow the running operation. One with a plan of objects may not, because plans differ.</summary>
     private static bool CanJoin(OperationRequest request, OperationEntry running)
     {
         bool isSound = running.Record is { State: OperationState.Underway, IsAdopted: false, IsCancelling: false };

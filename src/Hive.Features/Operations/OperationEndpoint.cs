@@ -50,6 +50,14 @@ internal sealed class OperationEndpoint(OperationServices services, StoreClient 
         if (!request.IsMethod("DELETE")) return Show(entry);
 
         if (!MayReach(request, entry, "delete")) return AccessRequest.ForPath("delete", request.Path).Forbidden(request.User.Name);
+        OperationEntry[] twins = entry.Record.HasEnded ? [] : services.Desk.ListTwins(at, entry);
+        foreach (OperationEntry twin in twins.Where(twin => MayReach(request, twin, "delete")))
+        {
+            StatusError? refusal = (await services.Desk.CancelAsync(twin.Id, request.Cancellation)).Error;
+
+            // A twin that has ended meanwhile is refused with a conflict.
+            if (refusal is { Code: not OperationRefusal.Conflict }) return refusal;
+        }
         return Show(await services.Desk.CancelAsync(entry.Id, request.Cancellation));
     }
 

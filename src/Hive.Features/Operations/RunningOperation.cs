@@ -42,8 +42,8 @@ internal sealed partial class RunningOperation : IOperationJournal, IOperationSi
     public bool IsWantedBy(OperationEntry present)
     {
         bool isSameWork = present.Stored.Generation == _first.Stored.Generation && present.Record.IsAdopted == _first.Record.IsAdopted;
-        bool hasSameRights = _wasRevoked == Revocation is not null;
-        return isSameWork && hasSameRights && !present.Record.HasEnded && !_work.IsCompleted;
+        bool isRevoked = Revocation is not null;
+        return isSameWork && isRevoked == _wasRevoked && !present.Record.HasEnded && !_work.IsCompleted;
     }
 
     /// <summary>Returns the message of an unexpected error, or null.</summary>

@@ -19,4 +19,7 @@ public enum OperationMutant
 
     /// <summary>A drain fails for a role that may only cordon and evict.</summary>
     DrainNeedsMoreRights,
+
+    /// <summary>A call of a drone goes on although its node is silent.</summary>
+    SilentNodeIsAwaited,
 }

@@ -12,6 +12,10 @@ public class OperationRefusal(string message) : Exception(message)
     public const int Conflict = 409;
     public const int Gone = 410;
     public const int Locked = 423;
+
+    /// <summary>The cluster may not take the next step in its own name.</summary>
+    public const int NeedsUser = 428;
+
     public const int TooManyRequests = 429;
     public const int Unavailable = 503;
     public const int TimedOut = 504;

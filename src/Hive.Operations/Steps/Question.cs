@@ -3,6 +3,14 @@ namespace Hive.Operations;
 /// <summary>Something that a workflow must know. Asking changes nothing. Equal questions are asked once for each decision.</summary>
 public abstract record Question
 {
+    /// <summary>The nodes whose drones answer. The question is refused if one of them falls silent meanwhile.</summary>
+    public string[] Nodes => this switch
+    {
+        OneFolder folder => [folder.Node],
+        Replica replica => [replica.Node],
+        _ => [],
+    };
+
     /// <summary>Is answered by the object.</summary>
     public sealed record OneObject(KindDefinition Kind, string Namespace, string Name) : Question;
 

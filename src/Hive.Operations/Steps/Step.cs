@@ -8,6 +8,15 @@ namespace Hive.Operations;
 [SuppressMessage("Naming", "CA1716", Justification = "No code in Visual Basic uses this project.")]
 public abstract record Step(string Subject)
 {
+    /// <summary>The nodes whose drones carry the step out. It is interrupted if one of them falls silent.</summary>
+    public string[] Nodes => this switch
+    {
+        CopyFolder copy => [copy.From, copy.To],
+        FillFolder fill => [fill.Node],
+        RemoveFolder remove => [remove.Node],
+        _ => [],
+    };
+
     /// <summary>Fails if another object has taken the name.</summary>
     /// <param name="notes">Null removes an annotation.</param>
     public static Patch Annotate(HiveObject known, params (string Key, string? Value)[] notes) =>

@@ -33,8 +33,8 @@ internal sealed class FolderCopy(KubernetesClient client, Step.CopyFolder step, 
 
     private async Task DemandIdleAsync()
     {
-        FillState fill = await _copy.FindFillAsync(cancellation)
-            ?? throw new OperationRefusal($"{step.To} does not tell whether another command still copies; repeat that command");
+        string doubt = $"{step.To} does not tell whether another command still copies; repeat that command";
+        FillState fill = await _copy.FindFillAsync(cancellation) ?? throw new OperationRefusal(doubt) { Code = OperationRefusal.NeedsUser };
         if (fill.IsFilling) throw new OperationRefusal($"another command fills {step.Folder}") { Code = OperationRefusal.Locked };
     }
 
@@ -70,7 +70,7 @@ internal sealed class FolderCopy(KubernetesClient client, Step.CopyFolder step, 
             await pull;
             return true;
         }
-        catch (VolumeFailure failure) when (failure.Code is OperationRefusal.NotFound or MethodNotAllowed or Unreachable && !step.Yields)
+        catch (VolumeFailure failure) when (!step.Yields && failure.Code is (OperationRefusal.NotFound or MethodNotAllowed or Unreachable))
         {
             return false;
         }

@@ -28,6 +28,8 @@ internal sealed class OperationRunner(OperationRecord first, IOperationSite site
 
     public OperationMutant Mutant { get; init; }
 
+    private IOperationSite Watched => Mutant == OperationMutant.SilentNodeIsAwaited ? site : new WatchedSite(site, time);
+
     /// <summary>Evaluates a function of facts, and asks for each answer that it needs.</summary>
     public static async Task<T> AskAsync<T>(IOperationSite site, Facts facts, Func<Facts, T> decide, CancellationToken cancellation)
     {
@@ -51,7 +53,7 @@ internal sealed class OperationRunner(OperationRecord first, IOperationSite site
     {
         for (int count = 1; !_record.HasEnded && !_isStopped; count++)
         {
-            Decision decision = await AskAsync(site, NewFacts(), _record.Decide, cancellation);
+            Decision decision = await AskAsync(Watched, NewFacts(), _record.Decide, cancellation);
             cancellation.ThrowIfCancellationRequested();
             await SaveAsync(_record.With(decision, journal.Now));
             bool hasWaitedEnough = decision is Decision.Hindered && _record.HinderedFor(journal.Now) > Patience;
@@ -108,7 +110,7 @@ internal sealed class OperationRunner(OperationRecord first, IOperationSite site
     {
         try
         {
-            await site.RunAsync(step, report, cancellation);
+            await Watched.RunAsync(step, report, cancellation);
             return null;
         }
         catch (OperationRefusal refusal)

@@ -36,8 +36,9 @@ internal sealed class OperationChecker(PodsWorld world, OperationStore records, 
     public void Asked(OperationCreator creator, Step step)
     {
         bool isRevoked = accounts.FindRevocation(creator) is not null;
-        bool createsAsCluster = creator.User.Name == Creators.Cluster.User.Name && step is Step.Create;
-        if (isRevoked || createsAsCluster) world.Fail(new Violation("no-right-is-gained", $"{creator.User.Name} may not {step.Subject}"));
+        bool changesWhatRuns = step is Step.Create or Step.Delete { Value: Pod { Status.Phase: PodPhase.Running } };
+        bool isGain = isRevoked || (changesWhatRuns && creator.User.Name == Creators.Cluster.User.Name);
+        if (isGain) world.Fail(new Violation("no-right-is-gained", $"{creator.User.Name} may not {step.Subject}"));
     }
 
     public void Deletes(Pod pod)

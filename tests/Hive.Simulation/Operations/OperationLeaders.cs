@@ -66,7 +66,7 @@ internal sealed class OperationLeaders
         while (deposedRounds > 0)
         {
             await keeper.RoundAsync();
-            await Task.Delay(_random.Between(OperationKeeper.BusyPeriod / 20, OperationKeeper.BusyPeriod), clock);
+            await _world.Time.After(_random.Between(OperationKeeper.BusyPeriod / 20, OperationKeeper.BusyPeriod));
             if (_world.Log.Term != term) deposedRounds--;
         }
         await keeper.StopAsync();

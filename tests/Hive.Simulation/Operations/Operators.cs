@@ -76,7 +76,7 @@ internal sealed class Operators(PodsWorld world, OperationLeaders leaders, Appli
         world.Note($"user: cancels operation {entry.Id} {cancelled.Error?.Message}");
     }
 
-    /// <summary>A command of an earlier release marks the volume, and dies.</summary>
+    /// <summary>A command of an earlier release marks the volume, may delete the pod of a Deployment, and dies.</summary>
     private async Task MarkByHandAsync(PersistentVolume known, string node)
     {
         PersistentVolume Mark(PersistentVolume volume)
@@ -87,6 +87,10 @@ internal sealed class Operators(PodsWorld world, OperationLeaders leaders, Appli
         string refusal = await world.Api.ChangeAsync<PersistentVolume>("", known.Name, Mark);
         world.Note($"user: marks {known.Spec.ClaimRef!.Name} for {node} {refusal}");
         leaders.Checker.MarkedByHand.Add(known.Spec.ClaimRef.Name);
+        bool IsManagedUser(Pod pod) => !PodRestart.IsBare(pod) && PodClaims.Of(pod).Contains(known.Spec.ClaimRef.Name);
+
+        Pod? pod = world.Witness.View.All<Pod>().Select(stored => stored.Value).FirstOrDefault(IsManagedUser);
+        if (pod is not null && !random.OneIn(3)) await world.Api.DeleteAsync<Pod>(pod.Namespace, pod.Name);
     }
 
     private Task ReplaceUserAsync()

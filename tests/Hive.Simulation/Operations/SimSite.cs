@@ -40,7 +40,7 @@ internal sealed class SimSite(PodsWorld world, OperationLeaders leaders, Operati
                 Pod tried = ObjectText.Read<Pod>(trial.Json);
                 return Demand(await _api.Writer.CreateAsync(Pods, tried, _intent with { DryRun = true }, default));
             case Question.OneFolder folder:
-                return await leaders.Folders.DescribeAsync(folder.Name, folder.Node);
+                return await leaders.Folders.DescribeAsync(folder.Name, folder.Node, cancellation);
             default:
                 throw new NotSupportedException($"{question} is not simulated");
         }
@@ -59,7 +59,7 @@ internal sealed class SimSite(PodsWorld world, OperationLeaders leaders, Operati
             Step.Delete delete => DeleteAsync((Pod)delete.Value),
             Step.Evict evict => EvictAsync(evict.Pod),
             Step.CopyFolder copy => leaders.Folders.CopyAsync(copy, cancellation),
-            Step.RemoveFolder remove => leaders.Folders.RemoveAsync(remove.Folder, remove.Node),
+            Step.RemoveFolder remove => leaders.Folders.RemoveAsync(remove.Folder, remove.Node, cancellation),
             _ => throw new NotSupportedException($"{step.Subject} is not simulated"),
         });
         leaders.PassStep();

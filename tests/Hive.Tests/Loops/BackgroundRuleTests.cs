@@ -10,8 +10,9 @@ public sealed partial class BackgroundRuleTests
     [Fact]
     public void Only_the_runner_starts_a_process() => Assert.Equal(["ProgramRunner"], FilesWith(ProcessStart()));
 
+    /// <summary>The supervised <c>OperationKeeper</c> awaits each runner of an operation, and reports its failure.</summary>
     [Fact]
-    public void No_loop_runs_without_the_supervisor() => Assert.Empty(FilesWith(RawLoop()));
+    public void No_loop_runs_without_the_supervisor() => Assert.Equal(["RunningOperation"], FilesWith(RawLoop()));
 
     /// <summary>The control plane has a thread of its own, which must not wait for the thread pool.</summary>
     [Fact]

@@ -81,7 +81,7 @@ public sealed class OperationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Interrupted_command_says_that_the_work_goes_on_and_a_cancel_ends_it()
+    public async Task Interrupted_command_says_that_the_work_goes_on_and_a_cancel_of_its_repetition_ends_it()
     {
         await StartAsync(queens: 1);
         using Process command = await BeginByCommandAsync();
@@ -89,7 +89,9 @@ public sealed class OperationTests : IAsyncLifetime
         (await Tool.RunAsync("kill", ["-TERM", $"{command.Id}"])).Must();
 
         Assert.Contains("hive operation cancel 1", await command.StandardError.ReadToEndAsync());
-        Assert.Contains("cordoned, but not drained", (await _cluster.HiveAsync("operation", "cancel", "1")).Must().Output);
+        Assert.Equal(200, (await Admin.CreateAsync(OperationRequest.Path, Drain, default)).Code);
+        (await _cluster.HiveAsync("operation", "cancel", "2")).Must();
+        Assert.Contains("cordoned, but not drained", (await UntilStateAsync(OperationState.Cancelled)).ToJsonString());
         Assert.Equal(1, (await _cluster.HiveAsync("operation", "follow", "1")).ExitCode);
         Assert.Single(await PodsOnNodeAsync());
     }

@@ -38,9 +38,26 @@ public sealed class StoredOperationTests
     [InlineData("""{"workflow":{"kind":"drain"}}""")]
     [InlineData("""{"workflow":{"node":"n1"}}""")]
     [InlineData("""{"workflow":null}""")]
+    [InlineData("""{"workflow":{"kind":"rollback","namespace":"default","goals":[null]}}""")]
     [InlineData("null")]
     public void Unknown_or_incomplete_request_is_not_read(string json) =>
         Assert.Null(OperationJson.Read<OperationRequest>(Encoding.UTF8.GetBytes(json)));
+
+    /// <summary>The list of operations and <c>hive why</c> describe each record, whatever its user has sent.</summary>
+    [Fact]
+    public void Workflow_with_empty_lists_can_be_described()
+    {
+        foreach (string line in Sample)
+        {
+            JsonNode stored = JsonNode.Parse(line)!;
+            JsonObject workflow = stored["record"]!["workflow"]!.AsObject();
+            foreach (JsonArray list in workflow.Select(member => member.Value).OfType<JsonArray>()) list.Clear();
+            OperationRecord record = Read(stored.ToJsonString()).Record;
+
+            Assert.NotEmpty(OperationView.Of("1", "", record, TimeSpan.Zero).Title);
+            Assert.DoesNotContain("", record.Workflow.ListClaims());
+        }
+    }
 
     private static StoredOperation Read(string line) =>
         Assert.IsType<StoredOperation>(OperationJson.Read<StoredOperation>(Encoding.UTF8.GetBytes(line)));

@@ -65,12 +65,15 @@ internal sealed class OperationFollower(KubernetesClient client, CancellationTok
         }
     }
 
+    /// <summary>Returns the exit code, and prints the cause of a failure that has no line yet.</summary>
     public static int CodeOf(OperationView last, bool cancels)
     {
-        bool isAsWanted = last.State == (cancels ? OperationState.Cancelled : OperationState.Done);
-        bool isExplained = last.Lines.Any(line => line.Kind == LineKind.Error) || !last.HasEnded;
-        if (isAsWanted && !(cancels && isExplained)) return 0;
-        if (!isExplained) ConsoleReporter.Instance.Complain(last.Reason ?? $"operation {last.Id} was cancelled");
+        bool hasError = last.Lines.Any(line => line.Kind == LineKind.Error);
+
+        // An operation that another one has replaced is cancelled too, but with an error.
+        bool isSuccess = cancels ? last.State == OperationState.Cancelled && !hasError : last.State == OperationState.Done;
+        if (isSuccess) return 0;
+        if (last.HasEnded && !hasError) ConsoleReporter.Instance.Complain(last.Reason ?? $"operation {last.Id} was cancelled");
         return CommandContext.Failed;
     }
 

@@ -35,7 +35,8 @@ internal sealed class OperationPrinter : IDisposable
 
     private void Print(OperationLine line)
     {
-        _told.Add(line.Text);
+        bool isRepeated = !_told.Add(line.Text);
+        if (isRepeated && line.Kind == LineKind.Warning) return;
         if (line.Kind == LineKind.Result) ConsoleReporter.Instance.Say(line.Text);
         else if (line.Kind == LineKind.Warning) ConsoleReporter.Instance.Warn(line.Text);
         else ConsoleReporter.Instance.Complain(line.Text);
