@@ -17,7 +17,9 @@ internal sealed class SimFolders(PodsWorld world, SimRandom random)
 
     private static readonly TimeSpan LongestTrip = TimeSpan.FromMilliseconds(30);
     private static readonly TimeSpan LongFreeze = TimeSpan.FromSeconds(100);
-    private static readonly TimeSpan LongestHang = TimeSpan.FromSeconds(40);
+
+    /// <summary>A runner looks at the node every 5 seconds.</summary>
+    private static readonly TimeSpan LongestHang = TimeSpan.FromSeconds(15);
 
     public async Task<FolderFacts> DescribeAsync(string folder, string node, CancellationToken cancellation)
     {
@@ -32,7 +34,7 @@ internal sealed class SimFolders(PodsWorld world, SimRandom random)
     {
         ImmutableHashSet<string> digest = await ReadAsync(step.Folder, step.From, cancellation);
         await world.Time.After(random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(random.Pick([10, 300, 5000]))));
-        if (world.Has(Faults.Freeze) && random.OneIn(6)) FreezeForLong(random.OneIn(2) ? step.From : step.To);
+        if (!world.IsHealed && random.OneIn(8)) FreezeForLong(random.OneIn(2) ? step.From : step.To);
         if (random.OneIn(2)) cancellation.ThrowIfCancellationRequested();
 
         ImmutableHashSet<string> archive = await ReadAsync(step.Folder, step.From, cancellation);
