@@ -1,3 +1,4 @@
+using Hive.Objects;
 using Hive.Operations;
 using Hive.Store;
 using Hive.Transfer;
@@ -84,6 +85,12 @@ internal sealed partial class RunningOperation : IOperationJournal, IOperationSi
         return _site.RunAsync(step, reporter, cancellation);
     }
 
+    private bool IsNodeSilent(string name)
+    {
+        var found = _services.Storage.Find(_services.Storage.Local, KindOf<Node>.Definition, "", name);
+        return found?.Value is not Node node || NodeReadiness.IsSilent(node);
+    }
+
     private void DemandCredential()
     {
         if (Revocation is { } reason) throw new OperationRefusal(reason) { Code = OperationRefusal.Unauthorized };
@@ -94,7 +101,12 @@ internal sealed partial class RunningOperation : IOperationJournal, IOperationSi
     {
         try
         {
-            await new OperationRunner(_first.Record, this, this, _services.Time) { Mutant = _services.Mutant }.RunAsync(_stop.Token);
+            var runner = new OperationRunner(_first.Record, this, this, _services.Time)
+            {
+                IsNodeSilent = IsNodeSilent,
+                Mutant = _services.Mutant,
+            };
+            await runner.RunAsync(_stop.Token);
             return null;
         }
         catch (Exception) when (_stop.IsCancellationRequested)

@@ -26,9 +26,12 @@ internal sealed class OperationRunner(OperationRecord first, IOperationSite site
     /// <summary>The runner stops if one obstacle lasts longer.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.MaxValue;
 
+    /// <summary>The leader knows this without the site, whose user may have lost the right to read nodes.</summary>
+    public Func<string, bool>? IsNodeSilent { get; init; }
+
     public OperationMutant Mutant { get; init; }
 
-    private IOperationSite Watched => Mutant == OperationMutant.SilentNodeIsAwaited ? site : new WatchedSite(site, time);
+    private IOperationSite Watched => Mutant == OperationMutant.SilentNodeIsAwaited ? site : new WatchedSite(site, IsNodeSilent, time);
 
     /// <summary>Evaluates a function of facts, and asks for each answer that it needs.</summary>
     public static async Task<T> AskAsync<T>(IOperationSite site, Facts facts, Func<Facts, T> decide, CancellationToken cancellation)

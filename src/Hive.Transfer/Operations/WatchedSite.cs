@@ -7,7 +7,8 @@ namespace Hive.Transfer.Operations;
 /// Ends each call of a drone whose node falls silent. Such a drone may keep its connection open for ever.
 /// No fixed timeout would do, because a copy may take hours.
 /// </summary>
-internal sealed class WatchedSite(IOperationSite site, TimeProvider time) : IOperationSite
+/// <param name="isSilent">Null lets the site tell the state of a node.</param>
+internal sealed class WatchedSite(IOperationSite site, Func<string, bool>? isSilent, TimeProvider time) : IOperationSite
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
 
@@ -52,6 +53,7 @@ internal sealed class WatchedSite(IOperationSite site, TimeProvider time) : IOpe
     /// <summary>Returns null if all nodes have a session, or if that is not known now.</summary>
     private async Task<string?> FindSilentAsync(string[] nodes)
     {
+        if (isSilent is not null) return nodes.FirstOrDefault(isSilent);
         foreach (string name in nodes)
         {
             try
