@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Hive.Operations.Verdicts;
 
 namespace Hive.Operations;
 
@@ -52,10 +53,12 @@ public sealed record OperationPreview(IReadOnlyList<string> Lines);
 [JsonSerializable(typeof(Delegation))]
 [JsonSerializable(typeof(FillState))]
 [JsonSerializable(typeof(FolderList))]
+[JsonSerializable(typeof(FoundTroubles))]
 [JsonSerializable(typeof(OperationList))]
 [JsonSerializable(typeof(OperationPreview))]
 [JsonSerializable(typeof(OperationRequest))]
 [JsonSerializable(typeof(NodeReplica))]
+[JsonSerializable(typeof(RolloutList))]
 [JsonSerializable(typeof(StoredOperation))]
 public sealed partial class OperationJson : JsonSerializerContext
 {

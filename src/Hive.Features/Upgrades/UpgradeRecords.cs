@@ -69,7 +69,7 @@ internal sealed class UpgradeRecords(
 
     private IEnumerable<MemberHealth> NodesOf(StoreSnapshot at) =>
         from node in storage.Scan<Node>(at, "")
-        let isReady = node.Status.Conditions.Find(NodeConditionType.Ready) is { Status: ConditionStatus.True }
+        let isReady = NodeReadiness.IsReady(node)
         let hasSession = Sessions.Find(at, node.Name) is not null
         select new MemberHealth(new(node.Name, IsQueen: false), isReady && hasSession ? null : "is not Ready");
 }

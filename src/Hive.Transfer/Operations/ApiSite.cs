@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Objects;
 using Hive.Operations;
+using Hive.Operations.Verdicts;
 using Hive.Primitives;
 using Hive.Transfer.Copying;
 using Hive.Transfer.Reading;

@@ -13,19 +13,6 @@ internal sealed class ObjectReader(KubernetesClient client, string space, Cancel
     /// <summary>As in <c>deployment/web</c>.</summary>
     public static string TitleOf(HiveObject value) => $"{value.Kind.ToLowerInvariant()}/{value.Name}";
 
-    /// <summary>Returns null for a kind that makes no pods.</summary>
-    public static PodTemplateSpec? TemplateOf(HiveObject value) => value switch
-    {
-        Deployment deployment => deployment.Spec.Template,
-        ReplicaSet set => set.Spec.Template,
-        StatefulSet set => set.Spec.Template,
-        DaemonSet set => set.Spec.Template,
-        Job job => job.Spec.Template,
-        CronJob job => job.Spec.JobTemplate.Spec.Template,
-        Pod pod => new() { Metadata = pod.Metadata, Spec = pod.Spec },
-        _ => null,
-    };
-
     /// <exception cref="RefusalException">The server has refused, or does not answer.</exception>
     public async Task<T[]> ListAsync<T>(string selector = "") where T : HiveObject, new()
     {

@@ -11,5 +11,7 @@ internal sealed class RefusalException(string message, bool isPassing = false) :
 
     public static JsonObject Demand(ApiAnswer answer) => answer is { Ok: true, Body: { } body }
         ? body
-        : throw new RefusalException(answer.Message, isPassing: answer.Code is 0 or 429 or >= 500);
+        : throw new RefusalException(answer.Message, MayPass(answer));
+
+    public static bool MayPass(ApiAnswer answer) => answer.Code is 0 or 429 or >= 500;
 }

@@ -1,6 +1,7 @@
 using Hive.Client.Kubernetes;
 using Hive.Compose;
 using Hive.Objects;
+using Hive.Operations.Verdicts;
 using Hive.Transfer.Copying;
 using Hive.Transfer.Reading;
 using Hive.Transfer.Volumes;

@@ -1,32 +1,24 @@
-using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Objects;
+using Hive.Operations.Verdicts;
 using Hive.Transfer.Reading;
 
 namespace Hive.Transfer.Verdicts;
 
-/// <summary>How much a wait demands. Each goal includes those before it.</summary>
-internal enum WaitGoal { Started, Ready, Serving }
-
-/// <summary>Asks the cluster how far objects have come: by their status, their ports, and the rules of <c>hive why</c>.</summary>
+/// <summary>
+/// Follows the queens' verdict on objects. When they serve, it also calls their ports, because only
+/// the caller's own rights allow that.
+/// </summary>
 internal sealed class RolloutSurvey(KubernetesClient client, WaitGoal goal, IReporter reporter, CancellationToken cancellation)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(700);
 
     private readonly Dictionary<WaitTarget, string> _shown = [];
+    private readonly RolloutReader _reader = new(client, cancellation);
     private readonly PortTrial _ports = new(client, reporter, cancellation);
+    private bool _wasCut;
 
     private FrontTrial Fronts => field ??= new(client, _ports, reporter, cancellation);
-
-    public static bool CanJudge(WaitTarget target) => GatewayRollout.PluralOf(target) is not null || (target.ApiVersion, target.Kind)
-        is ("apps/v1", "Deployment" or "StatefulSet" or "DaemonSet" or "ReplicaSet")
-        or ("batch/v1", "Job")
-        or ("v1", "Pod" or "Service")
-        or ("networking.k8s.io/v1", "Ingress");
-
-    /// <summary>The request of <c>hive why</c> for one object.</summary>
-    public static string QuestionAbout(string space, string group, string resource, string name) =>
-        $"/hive/v1/why?namespace={Uri.EscapeDataString(space)}&group={group}&resource={resource}&name={Uri.EscapeDataString(name)}";
 
     /// <summary>Looks until the verdict is final. Returns the states that have ended the wait, or none if all is well.</summary>
     public async Task<IReadOnlyList<RolloutState>> AwaitAsync(WaitTarget[] targets, WaitVerdict verdict)
@@ -38,7 +30,7 @@ internal sealed class RolloutSurvey(KubernetesClient client, WaitGoal goal, IRep
             foreach (var together in targets.GroupBy(target => target.Namespace)) states.AddRange(await LookAsync([.. together]));
 
             // A Service without a text of its own is only as ready as the workloads behind it.
-            bool isWell = states.All(state => state.Stage == RolloutStage.Done);
+            bool isWell = AreDone(states);
             foreach (RolloutState state in states.Where(one => isWell || one.Text.Length > 0)) Show(state);
 
             verdict.Observe(states, TimeProvider.System.GetElapsedTime(start));
@@ -61,11 +53,11 @@ internal sealed class RolloutSurvey(KubernetesClient client, WaitGoal goal, IRep
     {
         try
         {
-            List<HiveObject> objects = await ReadAsync(targets);
-            List<RolloutState> states = [.. targets.Select(new RolloutRules(objects, goal == WaitGoal.Started).Judge)];
-            // Until the rollout has ended, a diagnosis may be about the version that it replaces.
-            bool isRolledOut = states.All(state => state.Stage == RolloutStage.Done);
-            return goal == WaitGoal.Serving && isRolledOut ? await ExamineAsync(states, objects) : states;
+            if (goal != WaitGoal.Serving) return await AskAsync(targets, goal);
+
+            // The targets may need several requests, and no diagnosis counts before all have rolled out.
+            List<RolloutState> states = await AskAsync(targets, WaitGoal.Ready);
+            return AreDone(states) ? await CallAsync(await AskAsync(targets, WaitGoal.Serving)) : states;
         }
         catch (RefusalException refusal) when (refusal.IsPassing)
         {
@@ -73,70 +65,41 @@ internal sealed class RolloutSurvey(KubernetesClient client, WaitGoal goal, IRep
         }
     }
 
-    public async Task<JsonObject[]> DiagnoseAsync(WaitTarget target)
+    private static bool AreDone(List<RolloutState> states) => states.All(state => state.Stage == RolloutStage.Done);
+
+    private async Task<List<RolloutState>> AskAsync(IReadOnlyList<WaitTarget> targets, WaitGoal asked)
     {
-        bool isBuiltIn = KindCatalog.BuiltIn.TryFindKind(target.ApiVersion, target.Kind, out KindDefinition? kind);
-        (string group, string plural) = isBuiltIn ? (kind!.Group, kind.Plural) : (GatewayApi.Group, GatewayRollout.PluralOf(target)!);
-        string question = QuestionAbout(target.Namespace, group, plural, target.Name);
-        JsonObject report = RefusalException.Demand(await client.GetAsync(question, cancellation));
-        return [.. (report["diagnoses"] as JsonArray ?? []).OfType<JsonObject>()];
+        List<RolloutState> states = [];
+        foreach (WaitTarget[] part in targets.Chunk(RolloutQuestion.MostTargets))
+        {
+            RolloutList answer = await _reader.AskAsync(new RolloutQuestion(part[0].Namespace, asked, part));
+            if (answer.IsCut && !_wasCut) reporter.Warn("the namespace is too large to look for all troubles in it");
+            _wasCut |= answer.IsCut;
+            states.AddRange(answer.Items);
+        }
+
+        // A Service is in the answer of each part whose pods it selects. Its state as a target tells more.
+        return [.. states.GroupBy(state => state.Target).Select(same => same.MaxBy(state => state.Text.Length)!)];
     }
 
-    private async Task<List<RolloutState>> ExamineAsync(List<RolloutState> states, List<HiveObject> objects)
+    private async Task<List<RolloutState>> CallAsync(List<RolloutState> states)
     {
-        Pod[] pods = [.. states.SelectMany(state => state.Pods)];
-        bool LeadsToPods(Service service) =>
-            !service.Spec.Selector.IsEmpty && pods.Any(pod => LabelQuery.OfPairs(service.Spec.Selector).Matches(pod.Metadata.Labels));
-        Service[] services = [.. objects.OfType<Service>()];
-        IEnumerable<RolloutState> further = services.Where(LeadsToPods)
-            .Select(one => new RolloutState(WaitTarget.Of(one), RolloutStage.Done, ""));
-        Pod[] serving = [.. objects.OfType<Pod>().Where(RolloutRules.IsServing)];
+        var objects = new ObjectReader(client, states[0].Target.Namespace, cancellation);
+        Service[] services = await objects.ListAsync<Service>();
+        Pod[] pods = await objects.ListAsync<Pod>();
+        Pod[] serving = [.. pods.Where(RolloutRules.IsServing)];
 
-        var examined = new List<RolloutState>();
-        foreach (RolloutState state in states.UnionBy(further, one => one.Target))
+        List<RolloutState> called = [];
+        foreach (RolloutState state in states)
         {
-            examined.Add(await ExamineAsync(state, services.FirstOrDefault(one => WaitTarget.Of(one) == state.Target), serving));
+            Service? service = services.FirstOrDefault(one => WaitTarget.Of(one) == state.Target);
+            bool isCalled = service is not null && state.Stage == RolloutStage.Done;
+            string? closed = isCalled ? await _ports.FindClosedAsync(service!, serving) : null;
+            called.Add(closed is null ? state : state with { Stage = RolloutStage.Underway, Text = closed });
         }
-        if (examined.Any(state => state.Stage != RolloutStage.Done)) return examined;
-        List<RolloutState> broken = await Fronts.FindBrokenAsync(pods, serving, services);
-        return [.. broken.UnionBy(examined, state => state.Target)];
-    }
+        if (!AreDone(called)) return called;
 
-    private async Task<RolloutState> ExamineAsync(RolloutState state, Service? service, Pod[] pods)
-    {
-        JsonObject? failure = (await DiagnoseAsync(state.Target)).FirstOrDefault(one => $"{one["severity"]}" != "warning");
-        if (failure is not null)
-        {
-            bool passesByItself = $"{failure["rule"]}" == "certificate-waits";
-            return state with { Stage = passesByItself ? RolloutStage.Underway : RolloutStage.Hindered, Text = $"{failure["summary"]}" };
-        }
-        string? closed = service is null ? null : await _ports.FindClosedAsync(service, pods);
-        return closed is null ? state : state with { Stage = RolloutStage.Underway, Text = closed };
-    }
-
-    /// <summary>Reads owners before what they own, so that no pod is older than the status that it is compared with.</summary>
-    private async Task<List<HiveObject>> ReadAsync(IReadOnlyList<WaitTarget> targets)
-    {
-        var reader = new ObjectReader(client, targets[0].Namespace, cancellation);
-        var objects = new List<HiveObject>();
-        bool Has(string kind) => targets.Any(target => target.Kind == kind);
-
-        if (Has("Deployment")) objects.AddRange(await reader.ListAsync<Deployment>());
-        if (Has("Deployment") || Has("ReplicaSet")) objects.AddRange(await reader.ListAsync<ReplicaSet>());
-        if (Has("StatefulSet")) objects.AddRange(await reader.ListAsync<StatefulSet>());
-        if (Has("DaemonSet")) objects.AddRange(await reader.ListAsync<DaemonSet>());
-        if (Has("DaemonSet")) objects.AddRange(await reader.ListAsync<ControllerRevision>());
-        if (Has("Job")) objects.AddRange(await reader.ListAsync<Job>());
-        if (Has("Ingress")) objects.AddRange(await reader.ListAsync<Ingress>());
-        foreach (WaitTarget kind in targets.DistinctBy(target => (target.ApiVersion, target.Kind)))
-        {
-            if (GatewayRollout.PluralOf(kind) is not { } plural) continue;
-            string path = $"/apis/{kind.ApiVersion}/namespaces/{kind.Namespace}/{plural}";
-            JsonArray items = RefusalException.Demand(await client.GetAsync(path, cancellation))["items"] as JsonArray ?? [];
-            objects.AddRange(items.Select(item => HiveJson.Read<CustomObject>(HiveJson.WriteNode(item!)).Value).OfType<CustomObject>());
-        }
-        objects.AddRange(await reader.ListAsync<Service>());
-        objects.AddRange(await reader.ListAsync<Pod>());
-        return objects;
+        List<RolloutState> broken = await Fronts.FindBrokenAsync(pods.Where(pod => called.Any(state => state.Has(pod))), serving, services);
+        return [.. broken.UnionBy(called, state => state.Target)];
     }
 }

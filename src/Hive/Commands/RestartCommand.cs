@@ -6,9 +6,9 @@ using Hive.Commands.Applying;
 using Hive.Commands.Waiting;
 using Hive.Configuration;
 using Hive.Context;
+using Hive.Operations.Verdicts;
 using Hive.Terminal;
 using Hive.Transfer.Reading;
-using Hive.Transfer.Verdicts;
 
 namespace Hive.Commands;
 

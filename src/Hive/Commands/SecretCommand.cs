@@ -7,9 +7,9 @@ using Hive.Configuration;
 using Hive.Context;
 using Hive.Diagnoses;
 using Hive.Objects;
+using Hive.Operations.Verdicts;
 using Hive.Terminal;
 using Hive.Transfer.Reading;
-using Hive.Transfer.Verdicts;
 
 namespace Hive.Commands;
 
@@ -96,7 +96,7 @@ internal static class SecretCommand
             .. (await objects.ListAsync<ReplicaSet>()).Where(set => set.Metadata.OwnerReferences.Count == 0),
             .. (await objects.ListAsync<Pod>()).Where(pod => !pod.Metadata.OwnerReferences.Any(IsListedAbove)),
         ];
-        return [.. all.Where(one => References.Of(ObjectReader.TemplateOf(one)!.Spec).Any(IsValue))];
+        return [.. all.Where(one => References.Of(WorkloadPods.TemplateOf(one)!.Spec).Any(IsValue))];
     }
 
     private static bool IsListedAbove(OwnerReference owner) => owner.ApiVersion is "apps/v1" or "batch/v1";

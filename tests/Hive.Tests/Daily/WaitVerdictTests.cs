@@ -1,5 +1,5 @@
 using Hive.Objects;
-using Hive.Transfer.Verdicts;
+using Hive.Operations.Verdicts;
 using Xunit;
 
 namespace Hive.Tests.Daily;
@@ -29,7 +29,7 @@ public sealed class WaitVerdictTests
         foreach ((int index, string look) in looks.Split(' ').Index())
         {
             Assert.False(verdict.IsSettled || verdict.Failures.Count > 0);
-            var pod = new Pod { Status = new() { ContainerStatuses = [new() { RestartCount = look[1] - '0' }] } };
+            var pod = new PodRun("web-1", "uid", Restarts: look[1] - '0');
             RolloutStage stage = Enum.GetValues<RolloutStage>().Single(one => $"{one}"[0] == look[0]);
             verdict.Observe([new(Web, stage, "") { Pods = [pod] }], TimeSpan.FromSeconds(10 * index));
         }

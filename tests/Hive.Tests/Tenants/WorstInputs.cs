@@ -56,6 +56,11 @@ internal static class WorstInputs
         "/hive/v1/undo" => [.. Changed.Select(path => new Input("GET", $"{route.Path}?path={path}&revision=REVISION"))],
         "/hive/v1/why" => [new("GET", route.Path), new("GET", $"{route.Path}?namespace=a&resource=services&name=s0")],
         "/hive/v1/why/connection" => [new("GET", $"{route.Path}?from=a/p0&to=a/s0")],
+        "/hive/v1/rollouts" =>
+        [
+            new("GET", route.Path),
+            new("GET", $"{route.Path}?namespace=a&goal=serving&" + Repeat(20, at => $"object=v1/Service/s{at}").Replace(',', '&')),
+        ],
         "/why/*/*" => [new("GET", "/why/a/p0")],
         "/branches" => [new("POST", route.Path), new("POST", $"/branches/BRANCH{Deployments}", Deployment("vast", Most))],
         "/branches/*" => [new("POST", "/branches/BRANCH?run"), new("DELETE", "/branches/BRANCH")],

@@ -1,5 +1,5 @@
 // Finds the applications among objects: what an Ingress, a Service, a workload or a claim connects belongs together.
-import { WORST_FIRST, healthOf, rowMood, worst } from './health.js';
+import { WORST_FIRST, rowMood, worst } from './health.js';
 
 export const COLUMNS = ['Ingress', 'Service', 'Workload', 'Pods', 'Claims', 'Nodes'];
 const INGRESS = 0, SERVICE = 1, WORKLOAD = 2, POD = 3, CLAIM = 4, NODE = 5;
@@ -42,12 +42,16 @@ class Graph {
   /** @type {Map<string, Box>} */
   boxes = new Map();
 
-  /** @param {Record<string, any[] | null>} objects By kind. Null if the caller may not see the kind. */
-  constructor(objects) {
+  /**
+   * @param {Record<string, any[] | null>} objects By kind. Null if the caller may not see the kind.
+   * @param {import('./verdicts.js').Verdicts} verdicts
+   */
+  constructor(objects, verdicts) {
     this.objects = objects;
     for (const [, , kind] of KINDS) {
       for (const value of objects[kind] ?? []) {
-        Object.assign(this.box(kind, value.metadata.namespace, value.metadata.name), healthOf(kind, value), { isMissing: false });
+        const box = this.box(kind, value.metadata.namespace, value.metadata.name);
+        Object.assign(box, verdicts.healthOf(kind, value), { isMissing: false });
       }
     }
   }
@@ -122,10 +126,11 @@ const selects = (selector, labels = {}) => Object.entries(selector).every(([key,
  * @param {Record<string, any[] | null>} objects By kind. The pods are those that no workload of the map owns.
  * @param {any[]} pods Rows of the table.
  * @param {import('./troubles.js').Troubles} troubles
+ * @param {import('./verdicts.js').Verdicts} verdicts
  * @returns {{ title: string, namespace: string, mood: string, boxes: Box[] }[]} The worst comes first.
  */
-export function applications(objects, pods, troubles) {
-  const graph = new Graph(objects), runs = graph.joinRuns();
+export function applications(objects, pods, troubles, verdicts) {
+  const graph = new Graph(objects, verdicts), runs = graph.joinRuns();
   /** @type {Map<Box, any[]>} */
   const owned = new Map();
   /** @type {Map<string, { box: Box, labels: any, pods: any[] }[]>} What a Service can select, by namespace. */

@@ -27,19 +27,10 @@ export function rowMood(row) {
 const condition = (value, type) => value.status?.conditions?.find((/** @type {any} */ one) => one.type === type);
 
 /**
- * @param {any} value
- * @param {number} wanted
- * @param {number} ready
- * @param {number} updated
- * @returns {Health}
+ * The counts of a workload, for a page that has no verdict of the queens: one of the past, or of a user who may not list pods.
+ * @type {(ready: number | undefined, wanted: number) => Health}
  */
-function replicas(value, wanted, ready, updated) {
-  const text = `${ready} of ${wanted} ready`;
-  if (condition(value, 'ReplicaFailure')?.status === 'True') return { mood: 'bad', text: `${text}, pods are refused` };
-  if (condition(value, 'Progressing')?.status === 'False') return { mood: 'bad', text: `${text}, rollout stuck` };
-  const isRolling = updated < wanted || value.status?.replicas > Math.max(updated, wanted);
-  return isRolling && ready > 0 ? { mood: 'wait', text: `${text}, rollout not complete` } : { mood: share(ready, wanted), text };
-}
+const replicas = (ready, wanted) => ({ mood: share(ready ?? 0, wanted), text: `${ready ?? 0} of ${wanted} ready` });
 
 /** @type {(pod: any) => Health} */
 function podHealth({ metadata, status = {} }) {
@@ -62,12 +53,10 @@ export function healthOf(kind, value) {
   if (kind === 'Pod') return podHealth(value);
   if (value.metadata.deletionTimestamp) return { mood: 'wait', text: 'Terminating' };
   switch (kind) {
-    case 'Deployment': case 'StatefulSet':
-      return replicas(value, spec.replicas ?? 1, status.readyReplicas ?? 0, status.updatedReplicas ?? 0);
-    case 'ReplicaSet': case 'ReplicationController':
-      return replicas(value, spec.replicas ?? 1, status.readyReplicas ?? 0, Infinity);
+    case 'Deployment': case 'StatefulSet': case 'ReplicaSet': case 'ReplicationController':
+      return replicas(status.readyReplicas, spec.replicas ?? 1);
     case 'DaemonSet':
-      return replicas(value, status.desiredNumberScheduled ?? 0, status.numberReady ?? 0, status.updatedNumberScheduled ?? 0);
+      return replicas(status.numberReady, status.desiredNumberScheduled ?? 0);
     case 'Job':
       if (condition(value, 'Failed')?.status === 'True') return { mood: 'bad', text: `Failed: ${condition(value, 'Failed').reason}` };
       if (condition(value, 'Complete')?.status === 'True') return { mood: 'good', text: 'Complete' };

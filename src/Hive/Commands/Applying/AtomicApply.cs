@@ -2,7 +2,7 @@ using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Context;
 using Hive.Objects.Yaml;
-using Hive.Transfer.Verdicts;
+using Hive.Operations.Verdicts;
 
 namespace Hive.Commands.Applying;
 

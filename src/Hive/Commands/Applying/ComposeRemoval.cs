@@ -1,6 +1,7 @@
 using Hive.Context;
 using Hive.Objects;
 using Hive.Operations;
+using Hive.Operations.Verdicts;
 using Hive.Transfer.Reading;
 using Hive.Transfer.Volumes;
 
@@ -29,7 +30,7 @@ internal static class ComposeRemoval
     /// <summary>Returns when the pods have ended, so that a successor is alone on their volumes. Their policies go after them.</summary>
     public static async Task DeleteAsync(CommandContext context, IReadOnlyList<HiveObject> doomed, CancellationToken cancellation)
     {
-        HiveObject[] workloads = [.. doomed.Where(one => ObjectReader.TemplateOf(one) is not null)];
+        HiveObject[] workloads = [.. doomed.Where(one => WorkloadPods.TemplateOf(one) is not null)];
         foreach (HiveObject workload in workloads) await LiveProject.DeleteAsync(context.Client, workload, waits: true, cancellation);
         foreach (HiveObject value in workloads.Union(doomed))
         {
@@ -43,7 +44,7 @@ internal static class ComposeRemoval
     {
         async Task<bool> IsGoneAsync() => (await context.Client.GetAsync(ObjectReader.PathOf(value), cancellation)).Code == 404;
 
-        var grace = TimeSpan.FromSeconds(ObjectReader.TemplateOf(value)?.Spec.TerminationGracePeriodSeconds ?? 0);
+        var grace = TimeSpan.FromSeconds(WorkloadPods.TemplateOf(value)?.Spec.TerminationGracePeriodSeconds ?? 0);
         string hint = ShellCommand.Cite($"hive why -n {value.Namespace}");
         return new VolumeObjects(context.Client, cancellation)
             .UntilAsync(IsGoneAsync, grace + OperationLimits.Patience, $"{ObjectReader.TitleOf(value)} does not end; {hint} says why");

@@ -2,7 +2,9 @@ using Hive.Commands.Waiting;
 using Hive.Compose;
 using Hive.Context;
 using Hive.Objects;
+using Hive.Operations.Verdicts;
 using Hive.Terminal;
+using Hive.Transfer.Reading;
 using Hive.Transfer.Verdicts;
 
 namespace Hive.Commands.Applying;
@@ -37,7 +39,7 @@ internal sealed class ImageVolumeSearch(CommandContext context, WaitOptions wait
             verdict.Observe(states, waited);
             foreach (RolloutState state in states)
             {
-                string[] paths = [.. state.Pods.SelectMany(ImageVolumeGuard.UnmountedPaths)];
+                string[] paths = await FindUnmountedAsync(state);
                 if (paths.Length > 0) found[open[state.Target]] = paths;
                 if (paths.Length > 0 || state.Stage == RolloutStage.Done) open.Remove(state.Target);
                 else if (waited > SilentFor) _survey.Show(state);
@@ -50,5 +52,21 @@ internal sealed class ImageVolumeSearch(CommandContext context, WaitOptions wait
             if (open.Count > 0) await Task.Delay(Pause, cancellation);
         }
         return found;
+    }
+
+    /// <summary>Only a pod that its node holds back names such paths.</summary>
+    private async Task<string[]> FindUnmountedAsync(RolloutState state)
+    {
+        if (state.Stage == RolloutStage.Done || state.Pods.Count == 0) return [];
+        try
+        {
+            Pod[] pods = await new ObjectReader(context.Client, state.Target.Namespace, cancellation).ListAsync<Pod>();
+            return [.. pods.Where(state.Has).SelectMany(ImageVolumeGuard.UnmountedPaths)];
+        }
+        catch (RefusalException refusal) when (refusal.IsPassing)
+        {
+            // The next look asks again.
+            return [];
+        }
     }
 }

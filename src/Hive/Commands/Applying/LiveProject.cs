@@ -4,6 +4,7 @@ using Hive.Compose;
 using Hive.Diagnoses;
 using Hive.Objects;
 using Hive.Objects.Yaml;
+using Hive.Operations.Verdicts;
 using Hive.Transfer.Reading;
 using Hive.Transfer.Volumes;
 
@@ -28,7 +29,7 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
     public IEnumerable<Pod> PodsWith(string label) => objects.OfType<Pod>().Where(pod => pod.Metadata.Labels.Get(label) == input.Label);
 
     public IEnumerable<string> MountedClaims =>
-        OfServices.Select(ObjectReader.TemplateOf).OfType<PodTemplateSpec>().SelectMany(template => ClaimsOf(template.Spec));
+        OfServices.Select(WorkloadPods.TemplateOf).OfType<PodTemplateSpec>().SelectMany(template => ClaimsOf(template.Spec));
 
     /// <summary>The objects that an apply has made for services. Claims are not among them, so no claim is ever deleted.</summary>
     private IEnumerable<HiveObject> OfServices => objects.Where(one => IsOwn(one) && ServiceOf(one) is not null
@@ -61,7 +62,7 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
     public HiveObject? Find(Manifest manifest) => objects.FirstOrDefault(one => one.Kind == manifest.Kind && one.Name == manifest.Name);
 
     public PodTemplateSpec? FindTemplate(ServicePlan service) =>
-        OfService(service).Select(ObjectReader.TemplateOf).OfType<PodTemplateSpec>().FirstOrDefault();
+        OfService(service).Select(WorkloadPods.TemplateOf).OfType<PodTemplateSpec>().FirstOrDefault();
 
     public PersistentVolumeClaim? FindClaim(string name) => AllClaims.FirstOrDefault(claim => claim.Name == name);
 
@@ -128,7 +129,7 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
     /// <summary>Returns the lasting addresses that no caller can have, once the given objects are gone.</summary>
     public IEnumerable<Service> AddressesWithoutCallers(IEnumerable<HiveObject> leaving)
     {
-        bool hasCallers = OfServices.Except(leaving).Any(one => ObjectReader.TemplateOf(one) is not null);
+        bool hasCallers = OfServices.Except(leaving).Any(one => WorkloadPods.TemplateOf(one) is not null);
         return hasCallers ? [] : Addresses.Where(address => SharedNetworks.Of(address).Length == 0);
     }
 
@@ -143,7 +144,7 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
     /// <summary>Former versions of a service's files that neither a pod nor a rollback needs.</summary>
     public IEnumerable<HiveObject> UnusedFiles(ServicePlan service)
     {
-        HashSet<string> used = [.. objects.Select(ObjectReader.TemplateOf).OfType<PodTemplateSpec>()
+        HashSet<string> used = [.. objects.Select(WorkloadPods.TemplateOf).OfType<PodTemplateSpec>()
             .SelectMany(template => References.Of(template.Spec))
             .Select(reference => reference.Name)];
         used.UnionWith(service.Objects.Select(manifest => manifest.Name));
@@ -180,7 +181,7 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
         string[] wanted = [.. translation.Services.Select(PodOf).SelectMany(ClaimsOf)];
         foreach (HiveObject orphan in OfServices.Except(leaving).Where(one => one is Deployment or DaemonSet && IsOrphan(one)))
         {
-            IEnumerable<string> claims = ClaimsOf(ObjectReader.TemplateOf(orphan)!.Spec);
+            IEnumerable<string> claims = ClaimsOf(WorkloadPods.TemplateOf(orphan)!.Spec);
             if (claims.Intersect(wanted).FirstOrDefault() is not { } shared) continue;
             throw new RefusalException($"the former service {orphan.Name} still uses the volume {shared}, and two writers can destroy it. "
                 + "Add --remove-orphans, or name the file that has this service");
@@ -240,7 +241,7 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
 
     private void CheckMount(ServicePlan service, string path, string claim, Volume next)
     {
-        string workload = ObjectReader.TitleOf(OfService(service).First(one => ObjectReader.TemplateOf(one) is not null));
+        string workload = ObjectReader.TitleOf(OfService(service).First(one => WorkloadPods.TemplateOf(one) is not null));
         string deletion = ShellCommand.Cite($"hive delete {workload} -n {input.Namespace}");
         string state = $"{service.Name} writes {path} to the claim {claim}";
         if (next.Secret is not null || next.Image is not null)

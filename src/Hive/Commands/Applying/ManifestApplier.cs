@@ -4,8 +4,8 @@ using Hive.Client.Kubernetes;
 using Hive.Context;
 using Hive.Objects;
 using Hive.Objects.Yaml;
+using Hive.Operations.Verdicts;
 using Hive.Timeline;
-using Hive.Transfer.Verdicts;
 using ResourceCatalog = Hive.Client.Kubernetes.ResourceCatalog;
 
 namespace Hive.Commands.Applying;

@@ -3,8 +3,8 @@ using Hive.Compose;
 using Hive.Context;
 using Hive.Objects;
 using Hive.Objects.Yaml;
+using Hive.Operations.Verdicts;
 using Hive.Transfer.Reading;
-using Hive.Transfer.Verdicts;
 
 namespace Hive.Commands.Applying;
 

@@ -5,6 +5,7 @@ using Hive.Commands.Waiting;
 using Hive.Compose;
 using Hive.Context;
 using Hive.Objects;
+using Hive.Operations.Verdicts;
 using Hive.Terminal;
 using Hive.Transfer.Reading;
 using Hive.Transfer.Verdicts;
@@ -63,7 +64,7 @@ internal sealed class OneOffPod(CommandContext context, HiveObject job, WaitOpti
             if (StateOf(pod) is { Running: not null } or { Terminated: not null }) return pod!;
             if (verdict.Failures.Count > 0)
             {
-                await RolloutWait.ExplainAsync(survey, verdict.Failures);
+                await RolloutWait.ExplainAsync(context, verdict.Failures, cancellation);
                 throw new RefusalException("the command has not started");
             }
             await Task.Delay(Pause, cancellation);

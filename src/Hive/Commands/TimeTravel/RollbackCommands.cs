@@ -4,9 +4,9 @@ using Hive.Client.Kubernetes;
 using Hive.Commands.Waiting;
 using Hive.Configuration;
 using Hive.Context;
+using Hive.Operations.Verdicts;
 using Hive.Terminal;
 using Hive.Transfer.Copying;
-using Hive.Transfer.Verdicts;
 
 namespace Hive.Commands.TimeTravel;
 

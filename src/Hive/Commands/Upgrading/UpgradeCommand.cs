@@ -65,7 +65,7 @@ internal static class UpgradeCommand
         {
             Ignored = IgnoredOf(parsed),
         };
-        var progress = new UpgradeProgress(queens, cancellation);
+        var progress = new UpgradeProgress(queens, new ServingWorkloads(context.Client, cancellation), cancellation);
         if (parsed.GetValue(DryRun) && await queens.ReadAsync() is { Record.Phase: UpgradePhase.Running } running)
         {
             UpgradePlanText.Print(running);

@@ -5,7 +5,7 @@ using Hive.Upgrades;
 namespace Hive.Commands.Upgrading;
 
 /// <summary>Asks the queens for the next step of an upgrade again and again, and prints what happens.</summary>
-internal sealed class UpgradeProgress(UpgradeClient queens, CancellationToken cancellation)
+internal sealed class UpgradeProgress(UpgradeClient queens, ServingWorkloads workloads, CancellationToken cancellation)
 {
     private static readonly TimeSpan Round = TimeSpan.FromMilliseconds(400), SurveyTime = TimeSpan.FromSeconds(45);
 
@@ -29,6 +29,7 @@ internal sealed class UpgradeProgress(UpgradeClient queens, CancellationToken ca
 
     public async Task<int> FollowAsync(UpgradeRecord record)
     {
+        await workloads.RememberAsync();
         _sinceProgress.Start();
         string? told = null;
         while (true)
@@ -36,6 +37,7 @@ internal sealed class UpgradeProgress(UpgradeClient queens, CancellationToken ca
             UpgradeView? view = await queens.AdvanceAsync(record);
             record = view?.Record ?? record;
             NoteStages(record);
+            if (record is { Phase: UpgradePhase.Ended, Problem: null }) await workloads.WarnOfLostAsync();
             if (record.Phase is UpgradePhase.Stopped or UpgradePhase.Ended) return Conclude(record);
             string waiting = TerminalText.Line(view?.Waiting ?? "no queen answers");
             if (waiting != told) Console.WriteLine(waiting);

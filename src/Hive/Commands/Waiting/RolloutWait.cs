@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Hive.Context;
+using Hive.Operations.Verdicts;
 using Hive.Terminal;
 using Hive.Transfer.Verdicts;
 
@@ -14,7 +15,7 @@ internal static class RolloutWait
         CommandContext context, int code, IEnumerable<WaitTarget> written, WaitOptions options, CancellationToken cancellation)
     {
         if (code != 0 || !options.IsWanted) return code;
-        WaitTarget[] targets = [.. written.Where(RolloutSurvey.CanJudge).Distinct()];
+        WaitTarget[] targets = [.. written.Where(target => target.CanBeJudged()).Distinct()];
         if (targets.Length == 0)
         {
             Console.WriteLine("There is no workload, Service or Ingress to wait for.");
@@ -32,15 +33,16 @@ internal static class RolloutWait
         var survey = new RolloutSurvey(context.Client, goal, ConsoleReporter.Instance, cancellation);
         var verdict = new WaitVerdict(options.Timeout, goal == WaitGoal.Serving ? options.Settle : TimeSpan.Zero);
         IReadOnlyList<RolloutState> failures = await survey.AwaitAsync(targets, verdict);
-        if (failures.Count > 0) await ExplainAsync(survey, failures);
+        if (failures.Count > 0) await ExplainAsync(context, failures, cancellation);
         return failures.Count == 0;
     }
 
-    public static async Task ExplainAsync(RolloutSurvey survey, IReadOnlyList<RolloutState> failures)
+    public static async Task ExplainAsync(CommandContext context, IReadOnlyList<RolloutState> failures, CancellationToken cancellation)
     {
         foreach (RolloutState state in failures) await Console.Error.WriteLineAsync($"hive: {state.Target} is not ready: {state.Text}");
         var found = new List<JsonObject>();
-        foreach (RolloutState state in failures) found.AddRange(await survey.DiagnoseAsync(state.Target));
+        var reader = new RolloutReader(context.Client, cancellation);
+        foreach (RolloutState state in failures) found.AddRange((await reader.ReadReportAsync(state.Target))["diagnoses"]!.AsArray().OfType<JsonObject>());
 
         JsonNode[] diagnoses = [.. found.DistinctBy(one => $"{one["rule"]} {one["object"]}").Select(one => one.DeepClone())];
         if (diagnoses.Length > 0)
@@ -48,7 +50,8 @@ internal static class RolloutWait
             DiagnosisText.PrintReport(new JsonObject { ["diagnoses"] = new JsonArray(diagnoses) }, "");
             return;
         }
-        WaitTarget first = failures[0].Pods is [var pod, ..] ? WaitTarget.Of(pod) : failures[0].Target;
+        WaitTarget first = failures[0].Target;
+        if (failures[0].Pods is [var pod, ..]) first = new WaitTarget("v1", "Pod", first.Namespace, pod.Name);
         Console.WriteLine($"No cause is known yet. {ShellCommand.Cite($"hive describe -n {first.Namespace} {first}")} shows its events.");
     }
 }

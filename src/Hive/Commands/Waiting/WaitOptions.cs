@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Hive.Configuration;
+using Hive.Operations.Verdicts;
 using Hive.Terminal;
-using Hive.Transfer.Verdicts;
 
 namespace Hive.Commands.Waiting;
 

@@ -38,7 +38,7 @@ internal static class WhyCommand
             if (isAll && words.Length > 0) throw new UsageException("-A takes no object; name the object's namespace with -n");
             string within = isAll ? "" : parsed.GetValue(CommandContext.Namespace) ?? "";
             string question = parsed.GetValue(to) is { } target ? ConnectionQuestion(space, pod, target)
-                : pod is not null ? RolloutSurvey.QuestionAbout(space, "", "pods", pod)
+                : pod is not null ? RolloutReader.QuestionAbout(space, "", "pods", pod)
                 : words.Length == 0 ? $"/hive/v1/why?namespace={Uri.EscapeDataString(within)}"
                 : await ObjectQuestionAsync(context, space, words, cancellation);
             string title = pod is not null ? $"pod/{pod}" : string.Join('/', words);
@@ -77,7 +77,7 @@ internal static class WhyCommand
             if (catalog?.Find(type) is null) return $"/hive/v1/why?subject={Uri.EscapeDataString($"{subject}")}";
         }
         ApiResource resource = await context.ResourceAsync(type, cancellation);
-        return RolloutSurvey.QuestionAbout(resource.Namespaced ? space : "", resource.Group, resource.Plural, name);
+        return RolloutReader.QuestionAbout(resource.Namespaced ? space : "", resource.Group, resource.Plural, name);
     }
 
     private static string ConnectionQuestion(string space, string? pod, string target)

@@ -7,6 +7,7 @@ import { LiveRows } from '../live.js';
 import { addressOf, alertOf, count, linkOf, soft } from '../parts.js';
 import { repeat, throttled } from '../timing.js';
 import { Troubles, isFailure } from '../troubles.js';
+import { Verdicts } from '../verdicts.js';
 
 const ASK_EVERY = 5000, DRAW_EVERY = 500, SHOWN = 30, CAUSES = 3;
 /** The table does not name a pod's claims. So pods without an owner are read in full, if there are few pods. */
@@ -36,12 +37,13 @@ export async function showMaps(place, namespace, signal, wanted, filter) {
   /** @type {Record<string, any[] | null> | undefined} */
   let objects;
   let shown = '';
-  const troubles = new Troubles();
+  const troubles = new Troubles(), verdicts = new Verdicts();
   const sizes = new ResizeObserver(changed => changed.forEach(({ target }) => target.dispatchEvent(new Event('resize'))));
   signal.addEventListener('abort', () => sizes.disconnect());
   const draw = throttled(DRAW_EVERY, signal, () => {
     if (!objects || !pods.isComplete) return;
-    const all = applications(objects, pods.named(), troubles).filter(({ boxes }) => boxes.some(wanted)), first = all.slice(0, SHOWN);
+    const all = applications(objects, pods.named(), troubles, verdicts).filter(({ boxes }) => boxes.some(wanted));
+    const first = all.slice(0, SHOWN);
     const state = JSON.stringify([all.length,
       first.map(({ boxes }) => boxes.map(box => [box.title, box.mood, box.text, box.next.length, troubles.of(box.object)?.cause]))]);
     if (state === shown) return;
@@ -55,7 +57,8 @@ export async function showMaps(place, namespace, signal, wanted, filter) {
   });
   const pods = new LiveRows(listPath(resource, namespace), signal, draw);
   filter?.addEventListener('input', draw);
-  await Promise.all([pods.run(), troubles.follow(namespace, signal, draw), repeat(ASK_EVERY, signal, async () => {
+  const followed = [pods.run(), troubles.follow(namespace, signal, draw), verdicts.followAll(namespace, signal, draw)];
+  await Promise.all([...followed, repeat(ASK_EVERY, signal, async () => {
     const lists = await Promise.all(KINDS.map(async ([group, name, kind]) => [kind, await listIfAllowed(group, name, namespace)]));
     const needsSpecs = pods.isComplete && pods.rows.size <= FEW_PODS && pods.named().some(pod => !pod.metadata.ownerReferences);
     objects = { ...Object.fromEntries(lists), Pod: needsSpecs ? await listIfAllowed('', 'pods', namespace) : [] };

@@ -4,13 +4,13 @@ import { KINDS } from '../applications.js';
 import { amount, showCharts } from '../charts.js';
 import { showDiagnoses } from '../diagnoses.js';
 import { make, notice } from '../dom.js';
-import { healthOf } from '../health.js';
 import { addressOf, alertOf, badge, button, clock, grid, keepFresh, pairs, soft } from '../parts.js';
 import { podQuery } from '../selectors.js';
 import { ResourceTable } from '../table.js';
 import { openTerminal } from '../terminal.js';
 import { pause } from '../timing.js';
 import { Troubles } from '../troubles.js';
+import { Verdicts } from '../verdicts.js';
 import { actions } from './actions.js';
 import { logs } from './logs.js';
 import { manifest } from './manifest.js';
@@ -43,9 +43,9 @@ export async function view(content, [group, name, namespace, object, wantedTab],
     return versions(content, about, signal);
   }
   let isClosed;
-  const troubles = new Troubles();
+  const troubles = new Troubles(), verdicts = new Verdicts();
   const showHead = async () => {
-    const { mood, text } = about.isGone ? { mood: 'bad', text: 'deleted' } : healthOf(resource.kind, about.value);
+    const { mood, text } = about.isGone ? { mood: 'bad', text: 'deleted' } : verdicts.healthOf(resource.kind, about.value);
     health.replaceChildren(text ? badge(about.isGone ? mood : troubles.moodOf(about.subject, mood), text) : '');
     if (isClosed === Boolean(about.value.spec?.unschedulable)) return;
     isClosed = Boolean(about.value.spec?.unschedulable);
@@ -54,6 +54,7 @@ export async function view(content, [group, name, namespace, object, wantedTab],
   const [tabs] = await Promise.all([tabsOf(about), showHead()]);
   about.changes.addEventListener('change', showHead);
   troubles.follow(space, signal, showHead);
+  verdicts.followOne(about.value, signal, showHead);
   showTabs(content, tabs, about, wantedTab, signal);
   if (!time.at && resource.verbs.includes('watch') && await may('watch', resource, space, object)) await followObject(about, signal);
 }

@@ -77,7 +77,7 @@ function workload(value) {
   const { spec, kind } = value, health = healthOf(kind, value);
   const template = spec.template?.spec ?? spec.jobTemplate?.spec?.template?.spec ?? {};
   return {
-    facts: [[kind === 'Job' ? 'State' : 'Replicas', health.text, health.mood], ['Schedule', spec.schedule],
+    facts: [[kind === 'Job' ? 'State' : 'Replicas', health.text], ['Schedule', spec.schedule],
       ['Selector', selectorText(spec.selector ?? {})],
         ['Account', link('serviceaccounts', value.metadata.namespace, template.serviceAccountName)]],
     parts: section('Containers', ['Name', 'Image', 'Resources'],

@@ -1,16 +1,51 @@
-using Hive.Objects;
+namespace Hive.Operations.Verdicts;
 
-namespace Hive.Transfer.Verdicts;
-
-/// <summary>Judges the objects of one namespace at one moment. Only pods of the wanted version count, for good and for bad.</summary>
-/// <param name="needsOnlyStart">It is enough that a container of the wanted version has started.</param>
-internal sealed class RolloutRules(IReadOnlyList<HiveObject> objects, bool needsOnlyStart = false)
+/// <summary>Judges objects at one moment. Only pods of the wanted version count, for good and for bad.</summary>
+/// <param name="objects">Those of <see cref="RolloutQuestion.ListInputs"/>.</param>
+public sealed class RolloutRules(IReadOnlyList<HiveObject> objects, WaitGoal goal = WaitGoal.Ready)
 {
     private const string RevisionAnnotation = "deployment.kubernetes.io/revision", RevisionLabel = "controller-revision-hash";
 
+    private readonly ILookup<(string Kind, string Namespace, string Name), HiveObject> _byName =
+        objects.ToLookup(one => (one.Kind, one.Namespace, one.Name));
+
+    private readonly ILookup<(string Namespace, string Uid), HiveObject> _byOwner = objects
+        .SelectMany(one => one.Metadata.OwnerReferences.Select(owner => (Owner: (one.Namespace, owner.Uid), Value: one)))
+        .ToLookup(pair => pair.Owner, pair => pair.Value);
+
+    private bool NeedsOnlyStart => goal == WaitGoal.Started;
+
+    /// <summary>Judges the targets. Without targets, it judges all workloads.</summary>
+    public List<RolloutState> JudgeAll(IReadOnlyList<WaitTarget> targets)
+    {
+        IEnumerable<HiveObject> workloads = objects.Where(one => WaitTarget.Workloads.Contains((one.ApiVersion, one.Kind)));
+        IEnumerable<WaitTarget> judged = targets.Count > 0 ? targets : workloads.Select(WaitTarget.Of);
+        return [.. judged.Select(Judge)];
+    }
+
+    /// <summary>Until the rollout has ended, a diagnosis may be about the version that it replaces.</summary>
+    public bool NeedsDiagnoses(IEnumerable<RolloutState> states) =>
+        goal == WaitGoal.Serving && states.All(state => state.Stage == RolloutStage.Done);
+
+    /// <summary>Adds a state for each other Service that leads to the pods of these states.</summary>
+    public List<RolloutState> WithServices(IReadOnlyList<RolloutState> states)
+    {
+        Pod[] pods = [.. states.SelectMany(FindPods)];
+        bool LeadsToPods(Service service)
+        {
+            var selector = LabelQuery.OfPairs(service.Spec.Selector);
+            return !service.Spec.Selector.IsEmpty && pods.Any(pod => selector.Matches(pod.Metadata.Labels));
+        }
+
+        IEnumerable<RolloutState> further = objects.OfType<Service>().Where(LeadsToPods).Select(one => State(one, RolloutStage.Done, ""));
+        return [.. states.UnionBy(further, state => state.Target)];
+    }
+
+    public HiveObject? Find(WaitTarget target) => _byName[(target.Kind, target.Namespace, target.Name)].FirstOrDefault();
+
     public RolloutState Judge(WaitTarget target)
     {
-        HiveObject? value = objects.FirstOrDefault(one => WaitTarget.Of(one) == target);
+        HiveObject? value = Find(target);
         if (value is null or { Metadata.DeletionTimestamp: not null }) return new(target, RolloutStage.Failed, "is deleted");
         RolloutState state = value switch
         {
@@ -27,11 +62,11 @@ internal sealed class RolloutRules(IReadOnlyList<HiveObject> objects, bool needs
             CustomObject custom => GatewayRollout.Judge(custom),
             _ => throw Invariant.Fail($"no rule for {target}"),
         };
-        bool isEnough = needsOnlyStart && state.Pods.Any(HasStarted);
-        return isEnough ? new(target, RolloutStage.Done, "has started") : state;
+        bool isEnough = NeedsOnlyStart && FindPods(state).Any(HasStarted);
+        return isEnough ? new(target, RolloutStage.Done, "has started") : state with { Target = target };
     }
 
-    public static IEnumerable<ContainerStatus> ContainersOf(Pod pod) =>
+    internal static IEnumerable<ContainerStatus> ContainersOf(Pod pod) =>
         pod.Status.InitContainerStatuses.Concat(pod.Status.ContainerStatuses);
 
     private static RolloutState State(HiveObject value, RolloutStage stage, string text) => new(WaitTarget.Of(value), stage, text);
@@ -66,7 +101,7 @@ internal sealed class RolloutRules(IReadOnlyList<HiveObject> objects, bool needs
         Pod[] pods = present is null ? [] : [.. Owned<Pod>(present)];
         bool hasEnded = pods.Any(isScaledDown ? RestartOnFailure.HasCompleted : RestartOnFailure.HoldsReplica);
         if (!hasEnded) return null;
-        if (needsOnlyStart) return State(deployment, RolloutStage.Done, "has started");
+        if (NeedsOnlyStart) return State(deployment, RolloutStage.Done, "has started");
         if (RestartOnFailure.IsServer(deployment.Spec.Template.Spec))
         {
             const string Text = "has ended with 0, though it has ports or a health check. If it is meant to end, make it a Job";
@@ -110,7 +145,7 @@ internal sealed class RolloutRules(IReadOnlyList<HiveObject> objects, bool needs
             if (service.Status.LoadBalancer.Ingress.Count == 0) return State(service, RolloutStage.Underway, "has no address yet");
         }
         var selector = LabelQuery.OfPairs(service.Spec.Selector);
-        bool HasPods(HiveObject one) => Reading.ObjectReader.TemplateOf(one) is { } made && selector.Matches(made.Metadata.Labels);
+        bool HasPods(HiveObject one) => WorkloadPods.TemplateOf(one) is { } made && selector.Matches(made.Metadata.Labels);
         if (!service.Spec.Selector.IsEmpty && !objects.Any(HasPods)) return State(service, RolloutStage.Hindered, "selects no pod");
         Pod[] pods = [.. objects.OfType<Pod>().Where(pod => !service.Spec.Selector.IsEmpty && HasPods(pod) && !PodStatuses.HasEnded(pod))];
         bool needsPod = service.Spec.ClusterIP != "None" && !LastingAddress.HasAllPorts(service);
@@ -129,7 +164,8 @@ internal sealed class RolloutRules(IReadOnlyList<HiveObject> objects, bool needs
         int ready = current.Count(PodStatuses.IsReady);
         string text = $"{ready} of {wanted} ready" + (old > 0 ? $", {old} old left" : "");
         bool isDone = ready >= wanted && old == 0;
-        return isDone ? State(owner, RolloutStage.Done, text) with { Pods = current } : Unfinished(owner, text, current);
+        if (!isDone) return Unfinished(owner, text, current);
+        return State(owner, RolloutStage.Done, text) with { Pods = [.. current.Select(PodRun.Of)] };
     }
 
     private static RolloutState Unfinished(HiveObject owner, string text, Pod[] pods)
@@ -138,7 +174,7 @@ internal sealed class RolloutRules(IReadOnlyList<HiveObject> objects, bool needs
         RolloutState state = obstacle is null
             ? State(owner, RolloutStage.Underway, text)
             : State(owner, RolloutStage.Hindered, $"{text} ({obstacle})");
-        return state with { Pods = pods };
+        return state with { Pods = [.. pods.Select(PodRun.Of)] };
     }
 
     private static string? ObstacleOf(Pod pod) => ContainersOf(pod)
@@ -149,8 +185,10 @@ internal sealed class RolloutRules(IReadOnlyList<HiveObject> objects, bool needs
     private static bool HasStarted(Pod pod) =>
         pod.Status.ContainerStatuses.Any(one => one.State.Waiting is null || one.LastState.Terminated is not null);
 
-    private IEnumerable<T> Owned<T>(HiveObject owner) where T : HiveObject =>
-        objects.OfType<T>().Where(one => one.Metadata.OwnerReferences.Any(reference => reference.Uid == owner.Metadata.Uid));
+    private IEnumerable<Pod> FindPods(RolloutState state) =>
+        state.Pods.SelectMany(pod => _byName[(nameof(Pod), state.Target.Namespace, pod.Name)]).OfType<Pod>();
+
+    private IEnumerable<T> Owned<T>(HiveObject owner) where T : HiveObject => _byOwner[(owner.Namespace, owner.Metadata.Uid)].OfType<T>();
 
     private Pod[] PodsOf(HiveObject owner) => [.. Owned<Pod>(owner).Where(PodStatuses.IsActive)];
 

@@ -1,19 +1,17 @@
-using Hive.Objects;
-
-namespace Hive.Transfer.Verdicts;
+namespace Hive.Operations.Verdicts;
 
 /// <summary>Judges a Gateway or an HTTPRoute by the conditions that its controller has written for its present version.</summary>
-internal static class GatewayRollout
+public static class GatewayRollout
 {
     /// <summary>Returns null for all other kinds.</summary>
-    public static string? PluralOf(WaitTarget target) => (target.ApiVersion.Split('/')[0], target.Kind) switch
+    public static string? PluralOf(string apiVersion, string kind) => (apiVersion.Split('/')[0], kind) switch
     {
         (GatewayApi.Group, "Gateway") => GatewayApi.Gateways,
         (GatewayApi.Group, "HTTPRoute") => GatewayApi.Routes,
         _ => null,
     };
 
-    public static RolloutState Judge(CustomObject value)
+    internal static RolloutState Judge(CustomObject value)
     {
         var target = WaitTarget.Of(value);
         var status = new SpecReader(value["status"]);

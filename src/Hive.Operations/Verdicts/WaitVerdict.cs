@@ -1,10 +1,8 @@
-using Hive.Objects;
-
-namespace Hive.Transfer.Verdicts;
+namespace Hive.Operations.Verdicts;
 
 /// <summary>Decides from a series of looks when a wait ends. It has no clock of its own.</summary>
 /// <param name="settle">How long all must stay well.</param>
-internal sealed class WaitVerdict(TimeSpan timeout, TimeSpan settle)
+public sealed class WaitVerdict(TimeSpan timeout, TimeSpan settle)
 {
     /// <summary>A program may end a few times until its database is up, and a registry may fail once.</summary>
     public static readonly TimeSpan LongestHindrance = TimeSpan.FromSeconds(30);
@@ -26,13 +24,13 @@ internal sealed class WaitVerdict(TimeSpan timeout, TimeSpan settle)
     /// <param name="now">The time since the wait began.</param>
     public void Observe(IReadOnlyList<RolloutState> states, TimeSpan now)
     {
-        Pod[] pods = [.. states.SelectMany(state => state.Pods)];
-        foreach (Pod pod in pods) _firstRestarts.TryAdd(pod.Metadata.Uid, RestartsOf(pod));
+        PodRun[] pods = [.. states.SelectMany(state => state.Pods)];
+        foreach (PodRun pod in pods) _firstRestarts.TryAdd(pod.Uid, pod.Restarts);
         _hinderedSince = states.Where(state => state.Stage == RolloutStage.Hindered)
             .ToDictionary(state => state.Target, state => _hinderedSince.GetValueOrDefault(state.Target, now));
 
         // A container may end and start again between two looks.
-        string runs = string.Join(' ', pods.Select(pod => $"{pod.Metadata.Uid}/{RestartsOf(pod)}"));
+        string runs = string.Join(' ', pods.Select(pod => $"{pod.Uid}/{pod.Restarts}"));
         bool isWell = states.All(state => state.Stage == RolloutStage.Done);
         bool isDisturbed = isWell && _wellSince is not null && runs != _runs;
         if (!isWell || isDisturbed) _wellSince = null;
@@ -46,7 +44,7 @@ internal sealed class WaitVerdict(TimeSpan timeout, TimeSpan settle)
     private RolloutState? FindFailure(RolloutState state, TimeSpan now, bool isDisturbed)
     {
         if (state.Stage == RolloutStage.Failed) return state;
-        if (state.Pods.Any(pod => RestartsOf(pod) - _firstRestarts[pod.Metadata.Uid] > MostRestarts))
+        if (state.Pods.Any(pod => pod.Restarts - _firstRestarts[pod.Uid] > MostRestarts))
         {
             return state with { Text = "keeps restarting" };
         }
@@ -55,6 +53,4 @@ internal sealed class WaitVerdict(TimeSpan timeout, TimeSpan settle)
         bool isUnfinished = state.Stage != RolloutStage.Done || (isDisturbed && state.Pods.Count > 0);
         return now >= timeout && isUnfinished ? state with { Text = $"{state.Text}; --timeout is over" } : null;
     }
-
-    private static int RestartsOf(Pod pod) => RolloutRules.ContainersOf(pod).Sum(container => container.RestartCount);
 }
