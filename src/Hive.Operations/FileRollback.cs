@@ -52,7 +52,8 @@ public sealed record FileRollback(string Namespace, IReadOnlyList<RollbackGoal> 
 
         FileRollback next = this with { Phase = RollbackPhase.Versions };
         if (!Objects.HasChanges) return new Decision.Advance(next);
-        if (Goals.FirstOrDefault(goal => !goal.IsAnnounced) is { } goal) return Announce(facts, goal);
+        RollbackGoal? unannounced = Goals.FirstOrDefault(goal => !goal.IsAnnounced);
+        if (unannounced is not null && facts.Mutant != OperationMutant.RollbackIsNotAnnounced) return Announce(facts, unannounced);
         return new Decision.Run(new Step.RestoreObjects(), next);
     }
 

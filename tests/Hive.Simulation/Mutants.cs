@@ -202,6 +202,9 @@ internal enum Mutant
     HoldIsKept,
     DrainNeedsMoreRights,
     SilentNodeIsAwaited,
+
+    // The scenario "rollbacks".
+    RollbackIsNotAnnounced,
 }
 
 /// <summary>Implements the mutants of the shell.</summary>
@@ -215,6 +218,7 @@ internal static class Mutations
         Mutant.RollbackGoesUnnoticed => Scenario.Machines,
         Mutant.StallGoesUnnoticed => Scenario.Stalls,
         >= Mutant.SessionsExpireByLogTime and <= Mutant.NewLeaderShortensSessions => Scenario.Sessions,
+        Mutant.RollbackIsNotAnnounced => Scenario.Rollbacks,
         >= Mutant.BarePodIsNotListed => Scenario.Operations,
         >= Mutant.RoutesEndWithTheDevice => Scenario.Encryption,
         >= Mutant.HolderNeverYields => Scenario.Addresses,

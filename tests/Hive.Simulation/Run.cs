@@ -43,6 +43,9 @@ internal enum Scenario
 
     /// <summary>The leader of <see cref="Pods"/> drains nodes and moves claims of the class <c>local</c>.</summary>
     Operations,
+
+    /// <summary>The owner of <see cref="Standby"/> moves, rolls back and consents through operations.</summary>
+    Rollbacks,
 }
 
 /// <summary>The options of a run.</summary>
@@ -100,7 +103,7 @@ internal static class Run
             Scenario.Slow => new SlowRun(options),
             Scenario.Sessions => new Renewals.SessionsRun(options),
             Scenario.Pods => new PodsRun(options),
-            Scenario.Standby or Scenario.Machines => new Failovers.StandbyRun(options),
+            Scenario.Standby or Scenario.Rollbacks or Scenario.Machines => new Failovers.StandbyRun(options),
             Scenario.Returns => new Returns.ReturnsRun(options),
             Scenario.Stalls => new StallsRun(options),
             Scenario.Addresses => new Addresses.AddressesRun(options),

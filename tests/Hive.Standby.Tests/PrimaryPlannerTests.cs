@@ -175,6 +175,14 @@ public sealed class PrimaryPlannerTests
     }
 
     [Fact]
+    public void Restored_record_keeps_an_unfinished_rollback_without_its_revision()
+    {
+        StandbyRecord record = Well with { IsUnconfirmed = true, PendingRollback = new(At(1), "7", Now) };
+
+        Assert.Equal(new(At(1), "", Now), Plan(Volume(record, Serving(1), Copy(1)))[0].PendingRollback);
+    }
+
+    [Fact]
     public void Restored_record_offers_a_primary_that_has_become_a_folder()
     {
         var folder = new ReplicaReport { Snapshots = [], HasFolder = true };

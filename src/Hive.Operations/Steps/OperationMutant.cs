@@ -22,4 +22,7 @@ public enum OperationMutant
 
     /// <summary>A call of a drone goes on although its node is silent.</summary>
     SilentNodeIsAwaited,
+
+    /// <summary>A rollback restores the objects before the volume's record names it.</summary>
+    RollbackIsNotAnnounced,
 }

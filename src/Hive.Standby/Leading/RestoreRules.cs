@@ -157,7 +157,7 @@ public static class RestoreRules
             Reached = mayHaveBackup ? null : record.Reached,
 
             // The restored cluster counts these revisions a second time.
-            PendingRollback = null,
+            PendingRollback = record.PendingRollback is { } pending ? pending with { To = "" } : null,
             UndoPoints = [.. record.UndoPoints.Select(point => point with { From = 0, Until = 0 })],
         };
     }

@@ -1,5 +1,6 @@
 using Hive.Control;
 using Hive.Objects;
+using Hive.Simulation.Operations;
 using Hive.Simulation.Pods;
 using Hive.Simulation.World;
 
@@ -16,6 +17,9 @@ internal sealed class DatabaseOwner(PodsWorld world, SimRandom random)
 
     /// <summary>The database writes to this number of its claims.</summary>
     public int BusyClaims { get; set; }
+
+    /// <summary>Null if the owner writes the volumes' records itself, as the commands before 0.4.0 did.</summary>
+    public StandbyOperators? Operators { get; init; }
 
     public int Wishes { get; private set; }
 
@@ -88,6 +92,8 @@ internal sealed class DatabaseOwner(PodsWorld world, SimRandom random)
         switch (random.Below(7))
         {
             case 0: BusyClaims = random.Below(_claims.Length + 1); break;
+            case 1 when Operators is not null: await Operators.MoveAsync(volume, node); break;
+            case 2 or 6 when Operators is not null: await Operators.RollBackAsync(volume, Name, RollOutAsync); break;
             case 1: await RequestAsync(volume, record => record.IsSettled ? record with { Target = node } : record); break;
             case 2: await RequestAsync(volume, RollBack); break;
             case 3: await DrainAsync(LocalStorage.NodeOf(volume)!); break;
@@ -128,7 +134,8 @@ internal sealed class DatabaseOwner(PodsWorld world, SimRandom random)
             StandbyRecord shown = StandbyStorage.RecordOf(volume)!;
             if (shown.Problem?.Offer is null || (shown.IsUnconfirmed && !world.IsHealed)) continue;
             world.Replicas!.Accept(shown);
-            await RequestAsync(volume, record => record.Problem == shown.Problem ? record.WithConsent(shown.Problem) : record);
+            if (Operators is not null) await Operators.ConsentAsync(volume, shown.Problem);
+            else await RequestAsync(volume, record => record.Problem == shown.Problem ? record.WithConsent(shown.Problem) : record);
         }
     }
 

@@ -2,6 +2,7 @@ using System.Numerics;
 using Hive.Api.Storage;
 using Hive.Objects;
 using Hive.Objects.Contracts;
+using Hive.Simulation.Operations;
 using Hive.Simulation.Pods;
 using Hive.Simulation.Pods.Checkers;
 using Hive.Simulation.Pods.Drones;
@@ -13,7 +14,7 @@ using Hive.Store;
 namespace Hive.Simulation.Failovers;
 
 /// <summary>
-/// Runs one seed of the scenario "standby" or "machines". After the faults, the database must serve with a current
+/// Runs one seed of the scenario "standby", "rollbacks" or "machines". After the faults, the database must serve with a current
 /// standby, a rollout must get its snapshot, and the idle volumes must cause no work.
 /// </summary>
 internal sealed class StandbyRun : IRun
@@ -50,13 +51,18 @@ internal sealed class StandbyRun : IRun
         _nodeFaults = new PodsNemesis(_world, random.Fork(), members);
         _volumeFaults = new StandbyNemesis(_world, random.Fork());
         _leaders = new StandbyLeaders(_world, random.Fork());
-        _owner = new DatabaseOwner(_world, random.Fork());
+        _owner = new DatabaseOwner(_world, random.Fork())
+        {
+            Operators = options.Scenario == Scenario.Rollbacks ? StartOperators(random) : null,
+        };
         if (options.Scenario == Scenario.Machines) _queens = new MachineQueens(_world, random.Fork(), options, members, RunFor);
     }
 
     private ReplicaChecker Checker => _world.Replicas!;
 
-    private bool IsWell => Checker.IsServing && _owner.Records.All(
+    private OperationChecker? Operations => _owner.Operators?.Checker;
+
+    private bool IsWell => Checker.IsServing && (Operations?.Running is null or []) && _owner.Records.All(
         record => record is { IsSettled: true, HasCopy: true, LateSince: null, Problem: null, Target: null, Retired: [] });
 
     /// <summary>True if the only copy is lost, and Hive says so.</summary>
@@ -94,7 +100,7 @@ internal sealed class StandbyRun : IRun
             ("failovers", Checker.Failovers), ("moves", Checker.Moves), ("rollbacks", Checker.Rollbacks),
             ("restored machines", Checker.Evidence.Restores), ("consents", Checker.Consents),
             ("setbacks", Checker.Setbacks), ("forks", Checker.Forks), ("containers started", _world.Running.Starts),
-            .. _queens?.Counts ?? [],
+            .. _queens?.Counts ?? [], .. Operations?.Counts ?? [],
         ]);
 
     private static PodsPlan DrawPlan(SimRandom random, RunOptions options)
@@ -125,6 +131,9 @@ internal sealed class StandbyRun : IRun
     private static Faults FaultsBesideRestores(SimRandom random) => Enum.GetValues<Faults>()
         .Where(fault => long.IsPow2((long)fault) && random.OneIn(5))
         .Aggregate(Faults.None, (all, one) => all | one);
+
+    private StandbyOperators StartOperators(SimRandom random) =>
+        new(_world, new OperationLeaders(_world, _nodeFaults, random.Fork()), random.Fork());
 
     private void StoreSettings()
     {
@@ -204,13 +213,14 @@ internal sealed class StandbyRun : IRun
     }
 
     private string DescribeRecords() =>
-        string.Join('\n', _owner.Records.Select(StandbyJson.Write).Append(_leaders.DescribeAnswers()));
+        string.Join('\n', [.. _owner.Records.Select(StandbyJson.Write), _leaders.DescribeAnswers(), Operations?.DescribeRunning()]);
 
     private void Tick() => _timeline.After(Beat, () =>
     {
         _queens?.Look();
         _world.Log.Tick();
         _leaders.Tick();
+        Operations?.Look();
         Tick();
     });
 

@@ -19,14 +19,17 @@ internal sealed class OperationChecker(PodsWorld world, OperationStore records, 
     /// <summary>The names of the pods without a controller that an operation must create again, with their former UIDs.</summary>
     private readonly SortedDictionary<string, string> _owedPods = new(StringComparer.Ordinal);
 
-    public int Done { get; private set; }
+    private int _done;
 
-    public int Ended => _ended.Count;
+    public (string Name, long Count)[] Counts => [("operations", _ended.Count), ("done", _done)];
 
     public OperationEntry[] Running => [.. records.List(world.Api.Storage.Local).Where(entry => !entry.Record.HasEnded)];
 
     /// <summary>The claims whose marks a command of an earlier release has written.</summary>
     public HashSet<string> MarkedByHand { get; } = [];
+
+    /// <summary>The rollbacks whose objects have gone back.</summary>
+    public HashSet<long> RestoredObjects { get; } = [];
 
     public bool Owes(string pod) => _owedPods.ContainsKey(pod);
 
@@ -96,7 +99,7 @@ internal sealed class OperationChecker(PodsWorld world, OperationStore records, 
     {
         if (world.Trace.Prints) world.Note(Describe(entry));
         bool isDone = entry.Record.State == OperationState.Done;
-        if (isDone) Done++;
+        if (isDone) _done++;
         bool lacksRight = entry.Record.Lines.Contains(new OperationLine(LineKind.Error, SimAccounts.NotInRole));
         Violation.Unless(!lacksRight, "drainer-needs-no-more", () => Describe(entry));
         switch (entry.Record.Workflow)
@@ -107,11 +110,32 @@ internal sealed class OperationChecker(PodsWorld world, OperationStore records, 
             case ClaimMove move when isDone:
                 Violation.Unless(LocalStorage.NodeOf(VolumeOf(move.Claim)) == move.Node, "done-means-done", () => Describe(entry));
                 break;
+            case StandbyMove move when isDone:
+                Violation.Unless(RecordOf(move.Claim).Primary == move.Node, "done-means-done", () => Describe(entry));
+                break;
+            case FileRollback rollback:
+                foreach (RollbackGoal goal in rollback.Goals) CheckRollback(entry, goal);
+                break;
             case ClaimMove { HasBegun: true } move when !HasOperation(move.Claim) && !MarkedByHand.Contains(move.Claim):
                 Violation.Unless(VolumeMove.TargetOf(VolumeOf(move.Claim)) != move.Node, "no-claim-stays-held", () => Describe(entry));
                 break;
         }
     }
+
+    /// <summary>If only the objects have gone back, the volume's record must keep the warning <c>standby-rollback</c> alive.</summary>
+    private void CheckRollback(OperationEntry entry, RollbackGoal goal)
+    {
+        StandbyRecord record = RecordOf(goal.Claim);
+        bool hasSameFiles = record.Epoch == goal.Epoch;
+        if (entry.Record.State == OperationState.Done) Violation.Unless(!hasSameFiles, "done-means-done", () => Describe(entry));
+
+        // That fault puts a record from before the rollback in place.
+        if (world.Has(Faults.OldRecords)) return;
+        bool isHalfDone = RestoredObjects.Contains(entry.Id) && hasSameFiles && record.Change is null;
+        Violation.Unless(!isHalfDone || record.PendingRollback is not null, "half-a-rollback-is-told", () => Describe(entry));
+    }
+
+    private StandbyRecord RecordOf(string claim) => StandbyStorage.RecordOf(VolumeOf(claim))!;
 
     private Pod? FindPod(string name) => world.Witness.View.Find<Pod>(Applications.Space, name)?.Value;
 

@@ -39,6 +39,9 @@ internal sealed class OperationLeaders
 
     public OperationChecker Checker { get; }
 
+    /// <summary>Stands for the plan of <see cref="Step.RestoreObjects"/>. It returns the refusal, or an empty text.</summary>
+    public Func<Task<string>>? RestoreObjects { get; set; }
+
     /// <summary>A site calls this before and after each step.</summary>
     public void PassStep()
     {

@@ -77,7 +77,7 @@ internal sealed class OperationsRun : IRun
         _options with { Trace = null }, _world.Plan, broken, detail, _world.Trace.Digest, _timeline.Now, _timeline.Steps,
         [
             ("terms", _world.Log.Elections), ("faults", _nemesis.Strikes), ("wishes", _operators.Wishes),
-            ("operations", Checker.Ended), ("done", Checker.Done), ("rows", _world.Data.Rows),
+            .. Checker.Counts, ("rows", _world.Data.Rows),
         ]);
 
     private static PodsPlan DrawPlan(SimRandom random, RunOptions options)

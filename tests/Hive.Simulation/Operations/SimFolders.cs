@@ -78,7 +78,7 @@ internal sealed class SimFolders(PodsWorld world, SimRandom random)
     private async Task<SimDrone> ReachAsync(string node, CancellationToken cancellation)
     {
         await world.Time.After(random.Between(TimeSpan.Zero, LongestTrip));
-        SimDrone drone = world.Drones.Single(one => one.Name == node);
+        SimDrone drone = world.Names.HolderOf(node) ?? world.Drones.First(one => one.Name == node);
         TimeSpan lastSign = world.Timeline.Now;
         while (drone.Process is { Scheduler.IsFrozen: true })
         {

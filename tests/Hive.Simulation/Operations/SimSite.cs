@@ -1,6 +1,7 @@
 using Hive.Api.Http;
 using Hive.Api.Storage;
 using Hive.Api.Verbs;
+using Hive.Features.Operations;
 using Hive.Objects;
 using Hive.Operations;
 using Hive.Simulation.Pods;
@@ -41,6 +42,9 @@ internal sealed class SimSite(PodsWorld world, OperationLeaders leaders, Operati
                 return Demand(await _api.Writer.CreateAsync(Pods, tried, _intent with { DryRun = true }, default));
             case Question.OneFolder folder:
                 return await leaders.Folders.DescribeAsync(folder.Name, folder.Node, cancellation);
+            case Question.Replica replica:
+                await leaders.Folders.DescribeAsync(replica.Folder, replica.Node, cancellation);
+                return new NodeReplica();
             default:
                 throw new NotSupportedException($"{question} is not simulated");
         }
@@ -60,6 +64,7 @@ internal sealed class SimSite(PodsWorld world, OperationLeaders leaders, Operati
             Step.Evict evict => EvictAsync(evict.Pod),
             Step.CopyFolder copy => leaders.Folders.CopyAsync(copy, cancellation),
             Step.RemoveFolder remove => leaders.Folders.RemoveAsync(remove.Folder, remove.Node, cancellation),
+            Step.RestoreObjects => RestoreObjectsAsync(),
             _ => throw new NotSupportedException($"{step.Subject} is not simulated"),
         });
         leaders.PassStep();
@@ -96,6 +101,17 @@ internal sealed class SimSite(PodsWorld world, OperationLeaders leaders, Operati
         }
         Demand(await _api.Writer.UpdateAsync(step.Kind, step.Namespace, step.Name, "", _intent, Merge, default));
     }
+
+    private async Task RestoreObjectsAsync()
+    {
+        long[] rollbacks = [.. leaders.Checker.Running.Where(IsRestoringObjects).Select(entry => entry.Id)];
+        string refusal = await leaders.RestoreObjects!();
+        if (refusal.Length > 0) throw new OperationRefusal(refusal);
+        if (rollbacks is [var only]) leaders.Checker.RestoredObjects.Add(only);
+    }
+
+    private static bool IsRestoringObjects(OperationEntry entry) =>
+        entry.Record.Workflow is FileRollback { Objects: not null, Phase: RollbackPhase.Objects };
 
     private async Task CreateAsync(HiveObject pod) => Demand(await _api.Writer.CreateAsync(Pods, pod, _intent, default));
 

@@ -181,13 +181,14 @@ public sealed record UndoPoint(SnapshotId Snapshot, long From, long Until);
 public sealed record PreparedSnapshot(SnapshotId Snapshot, string Templates, long Revision);
 
 /// <summary><c>hive rollback --with-data</c> notes this before it changes an object, so that an interruption shows.</summary>
-/// <param name="To">The value of <c>--to</c> with which the command reaches the same goal again.</param>
+/// <param name="To">The value of <c>--to</c> with which the command reaches the same goal again. Empty after a restore.</param>
 /// <param name="UnixSeconds">When the leader first saw it. Null until then.</param>
 public sealed record PendingRollback(SnapshotId Goal, string To, long? UnixSeconds = null)
 {
     public string DescribeRemedy(string space, string claim)
     {
         string files = ShellCommand.Cite($"hive volume rollback {claim} -n {space} --to {Goal.ToString()}");
+        if (To.Length == 0) return $"If the objects are back already, {files} finishes it";
         return $"To finish it, repeat that command with --to {To}. If the objects are back already, {files} is enough";
     }
 }
