@@ -5,7 +5,7 @@ using Hive.Simulation.World;
 
 namespace Hive.Simulation.Operations;
 
-/// <summary>Moves and rolls back claims of the class <c>standby</c> through operations, which users cancel or leave without rights.</summary>
+/// <summary>Moves and rolls back claims of the class <c>standby</c> by operations. Users cancel some, or lose their rights.</summary>
 internal sealed class StandbyOperators(PodsWorld world, OperationLeaders leaders, SimRandom random)
 {
     private static readonly TimeSpan LongestSecondThought = TimeSpan.FromSeconds(3);
