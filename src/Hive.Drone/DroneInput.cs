@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
+using Hive.Drone.Contracts;
 using Hive.Drone.Desired;
-using Hive.Drone.Fence;
 using Hive.Drone.Journal;
 using Hive.Drone.Manifests;
 using Hive.Drone.Pods;

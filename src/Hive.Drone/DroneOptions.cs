@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Hive.Client.Connections;
-using Hive.Drone.Runtimes;
+using Hive.Drone.Contracts;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 using Hive.Platform.Certificates;
@@ -75,7 +75,7 @@ public sealed record DroneOptions
     public Func<string> Obstacle { get; init; } = () => "";
 
     /// <summary>Told whether this machine may act in the node's name. The first call comes during the start.</summary>
-    public Action<Session.SessionView> SessionChanged { get; init; } = _ => { };
+    public Action<SessionView> SessionChanged { get; init; } = _ => { };
 
     /// <summary>The address that the cluster has for this node, as the node's network has heard it. Null if it is not known.</summary>
     public Func<string?> KnownAddress { get; init; } = () => null;

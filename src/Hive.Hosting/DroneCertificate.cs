@@ -1,6 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Hive.Client.Kubernetes;
-using Hive.Drone;
+using Hive.Drone.Contracts;
 using Hive.Drone.Shell;
 using Hive.Platform;
 using Hive.Platform.Certificates;

@@ -2,6 +2,7 @@ using System.Net;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
+using Hive.Drone.Contracts;
 using Hive.Drone;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Shell;

@@ -1,5 +1,5 @@
 using System.Net;
-using Hive.Drone;
+using Hive.Drone.Contracts;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 using Hive.Platform.Loops;
@@ -66,7 +66,7 @@ public sealed record NodeNetworkOptions
 
     public TimeProvider Clock { get; init; } = TimeProvider.System;
 
-    /// <inheritdoc cref="DroneOptions.Loops"/>
+    /// <summary>Runs the background loops. A host passes its own supervisor, which logs and reports their failures.</summary>
     public LoopSupervisor Loops { get; init; } = new(TimeProvider.System);
 
     /// <summary>Collects what all parts of the network restore in the kernel.</summary>

@@ -1,8 +1,8 @@
+using Hive.Drone.Contracts;
 using Hive.Drone.Desired;
 using Hive.Drone.Pods;
 using Hive.Drone.Shell;
 using Hive.Drone.Tests.Support;
-using Hive.Objects;
 using Hive.Platform.Loops;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;

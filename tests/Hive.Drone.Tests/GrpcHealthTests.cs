@@ -1,5 +1,5 @@
 using System.Net;
-using Hive.Drone.Pods;
+using Hive.Drone.Contracts;
 using Hive.Drone.Shell;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
-using Hive.Drone.Pods;
+using Hive.Drone.Contracts;
 using Hive.Drone.Shell;
 using Hive.Objects;
 using Microsoft.AspNetCore.Builder;

@@ -1,3 +1,4 @@
+using Hive.Drone.Contracts;
 using Hive.Drone.Desired;
 using Hive.Drone.Journal;
 using Hive.Drone.Pods;
@@ -55,7 +56,7 @@ public sealed class LostJournalTests
     public void Static_pod_goes_on_if_it_is_observed_before_its_manifest_is_read()
     {
         DroneNode node = Start(new JournalState());
-        DesiredPod manifest = Wanted with { Uid = new PodUid(DesiredPod.StaticPrefix + "p") };
+        DesiredPod manifest = Wanted with { Uid = new PodUid(PodUid.StaticPrefix + "p") };
         node.Step(Seen(manifest, ContainerPhase.Running), Now);
         node.Step(new DroneInput.Manifests([manifest]), Now);
 
@@ -68,7 +69,7 @@ public sealed class LostJournalTests
     public void Unknown_static_pod_is_stopped_only_after_the_manifests_were_read()
     {
         DroneNode node = Start(new JournalState());
-        node.Step(Seen(Wanted with { Uid = new PodUid(DesiredPod.StaticPrefix + "p") }, ContainerPhase.Running), Now);
+        node.Step(Seen(Wanted with { Uid = new PodUid(PodUid.StaticPrefix + "p") }, ContainerPhase.Running), Now);
         node.Step(Listed(), Now);
         Assert.Empty(node.TakeReady().Orders);
 

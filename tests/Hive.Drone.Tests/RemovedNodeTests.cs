@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
+using Hive.Drone.Contracts;
 using Hive.Drone.Session;
 using Hive.Drone.Shell;
 using Hive.Drone.Tests.Support;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Net;
-using Hive.Drone.Pods;
+using Hive.Drone.Contracts;
 using Hive.Network.Nftables;
 using Hive.Network.Policies;
 using Hive.Objects;

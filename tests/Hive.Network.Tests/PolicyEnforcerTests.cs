@@ -2,7 +2,7 @@ using System.Net;
 using System.Text;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
-using Hive.Drone.Pods;
+using Hive.Drone.Contracts;
 using Hive.Network.Pods;
 using Hive.Network.Policies;
 using Hive.Objects;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Hive.Drone.Pods;
+using Hive.Drone.Contracts;
 using Hive.Network.Nftables;
 using Hive.Network.Policies;
 using Hive.Objects;

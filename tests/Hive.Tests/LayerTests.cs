@@ -14,7 +14,7 @@ public sealed partial class LayerTests
         ["Hive.Primitives", "Hive.Etcd.Messages"],
         ["Hive.Cel", "Hive.Journal", "Hive.Platform", "Hive.Raft", "Hive.Store", "Hive.Upgrades"],
         ["Hive.Images", "Hive.Objects", "Hive.Queen"],
-        ["Hive.Acme", "Hive.Admission", "Hive.Client", "Hive.Compose", "Hive.Standby", "Hive.Timeline"],
+        ["Hive.Acme", "Hive.Admission", "Hive.Client", "Hive.Compose", "Hive.Drone.Contracts", "Hive.Standby", "Hive.Timeline"],
         ["Hive.Configuration", "Hive.Control", "Hive.Operations"],
         ["Hive.Api", "Hive.Diagnoses", "Hive.Drone", "Hive.Etcd", "Hive.Network", "Hive.Transfer"],
         ["Hive.Alerts", "Hive.Backups"],

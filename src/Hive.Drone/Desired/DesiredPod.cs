@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Hive.Drone.Pods;
+using Hive.Drone.Contracts;
 using Hive.Objects;
 
 namespace Hive.Drone.Desired;
@@ -7,11 +7,6 @@ namespace Hive.Drone.Desired;
 /// <summary>A pod that this node must run, as it was at a revision.</summary>
 public sealed record DesiredPod(PodUid Uid, Pod Pod, Revision At)
 {
-    /// <summary>
-    /// Prefix of the UIDs of pods from manifests on this node. The API never assigns such UIDs.
-    /// </summary>
-    public const string StaticPrefix = "static-";
-
     /// <summary>True for a pod from this node's manifests. The API only shows a mirror of it.</summary>
     public bool IsStatic => IsStaticUid(Uid);
 
@@ -35,7 +30,7 @@ public sealed record DesiredPod(PodUid Uid, Pod Pod, Revision At)
     /// <summary>Namespace and name, for messages.</summary>
     public string FullName => $"{Namespace}/{Name}";
 
-    internal static bool IsStaticUid(PodUid uid) => uid.Value.StartsWith(StaticPrefix, StringComparison.Ordinal);
+    internal static bool IsStaticUid(PodUid uid) => uid.Value.StartsWith(PodUid.StaticPrefix, StringComparison.Ordinal);
 }
 
 /// <summary>

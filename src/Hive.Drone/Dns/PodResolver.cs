@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using Hive.Drone.Contracts;
 using Hive.Objects;
 
 namespace Hive.Drone.Dns;

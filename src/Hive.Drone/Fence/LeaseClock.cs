@@ -1,3 +1,5 @@
+using Hive.Drone.Contracts;
+
 namespace Hive.Drone.Fence;
 
 /// <summary>A renewal to send. The new deadline is counted from <paramref name="SentAt"/>.</summary>

@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.Numerics;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Hive.Drone.Contracts;
 using Hive.Drone.Desired;
 using Hive.Drone.Pods;
 using Hive.Objects;

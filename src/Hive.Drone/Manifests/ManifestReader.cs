@@ -2,8 +2,8 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
+using Hive.Drone.Contracts;
 using Hive.Drone.Desired;
-using Hive.Drone.Pods;
 using Hive.Objects;
 using Hive.Objects.Yaml;
 
@@ -63,7 +63,7 @@ public static class ManifestReader
         if (decoded.Problems.Count > 0) return (null, string.Join("; ", decoded.Problems));
         KindDefinition kind = KindCatalog.BuiltIn.Of<Pod>();
         string uid =
-            DesiredPod.StaticPrefix + Convert.ToHexStringLower(SHA256.HashData([.. Encoding.UTF8.GetBytes(node + "\0"), .. json]))[..32];
+            PodUid.StaticPrefix + Convert.ToHexStringLower(SHA256.HashData([.. Encoding.UTF8.GetBytes(node + "\0"), .. json]))[..32];
         var pod = (Pod)kind.PrepareForCreate(Bind(decoded.Value, node, uid));
         if (kind.ValidateCreate(pod) is [var cause, ..]) return (null, $"{cause.Field}: {cause.Message}");
         return (new DesiredPod(new PodUid(uid), pod with { Metadata = pod.Metadata with { Uid = uid } }, Revision.Zero), "");

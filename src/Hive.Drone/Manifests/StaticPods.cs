@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
+using Hive.Drone.Contracts;
 using Hive.Drone.Desired;
-using Hive.Drone.Pods;
 using Hive.Objects;
 
 namespace Hive.Drone.Manifests;

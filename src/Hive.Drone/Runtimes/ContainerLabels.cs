@@ -1,4 +1,5 @@
 using System.Globalization;
+using Hive.Drone.Contracts;
 
 namespace Hive.Drone.Runtimes;
 

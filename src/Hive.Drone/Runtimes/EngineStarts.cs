@@ -1,3 +1,5 @@
+using Hive.Drone.Contracts;
+
 namespace Hive.Drone.Runtimes;
 
 /// <summary>

@@ -1,4 +1,4 @@
-using Hive.Drone.Pods;
+using Hive.Drone.Contracts;
 using Hive.Platform;
 
 namespace Hive.Drone.Runtimes;

@@ -1,4 +1,4 @@
-using Hive.Drone.Pods;
+using Hive.Drone.Contracts;
 
 namespace Hive.Drone.Runtimes;
 

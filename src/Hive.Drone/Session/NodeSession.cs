@@ -1,3 +1,4 @@
+using Hive.Drone.Contracts;
 using Hive.Drone.Shell;
 using Hive.Objects;
 using Hive.Objects.Contracts;

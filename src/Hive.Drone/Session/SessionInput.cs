@@ -1,3 +1,4 @@
+using Hive.Drone.Contracts;
 using Hive.Drone.Shell;
 
 namespace Hive.Drone.Session;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Hive.Drone.Contracts;
 using Hive.Platform;
 using Microsoft.Extensions.Logging;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Threading.Channels;
-using Hive.Drone.Desired;
+using Hive.Drone.Contracts;
 using Hive.Drone.Manifests;
 using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Hive.Drone.Contracts;
 using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Runtimes.Containerd;

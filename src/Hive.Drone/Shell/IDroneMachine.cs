@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Hive.Drone.Contracts;
 using Hive.Drone.Desired;
 using Hive.Drone.Journal;
 using Hive.Drone.Pods;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
+using Hive.Drone.Contracts;
 using Hive.Drone.Desired;
 using Hive.Drone.Journal;
 using Hive.Drone.Pods;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
+using Hive.Drone.Contracts;
 using Hive.Drone.Desired;
 using Hive.Drone.Pods;
 using Hive.Platform;

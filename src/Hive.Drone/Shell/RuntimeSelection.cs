@@ -1,4 +1,5 @@
 using System.Text;
+using Hive.Drone.Contracts;
 using Hive.Drone.Features;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Runtimes.Containerd;

@@ -1,4 +1,4 @@
-using Hive.Drone.Desired;
+using Hive.Drone.Contracts;
 using Hive.Drone.Pods;
 using Hive.Drone.Probes;
 using Hive.Objects;

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Hive.Drone.Pods;
+using Hive.Drone.Contracts;
 using Hive.Objects;
 
 namespace Hive.Drone.Variables;

@@ -1,5 +1,5 @@
 using System.Text;
-using Hive.Drone.Pods;
+using Hive.Drone.Contracts;
 using Hive.Objects;
 
 namespace Hive.Drone.Variables;

@@ -4,7 +4,7 @@ using System.Collections.Immutable;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Hive.Drone.Dns;
+using Hive.Drone.Contracts;
 using Hive.Objects;
 using Hive.Platform;
 

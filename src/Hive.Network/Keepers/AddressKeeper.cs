@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Hive.Drone;
-using Hive.Drone.Session;
+using Hive.Drone.Contracts;
 using Hive.Network.FrontDoor;
 using Hive.Network.Ingresses;
 using Hive.Network.LoadBalancers;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Net;
-using Hive.Drone;
+using Hive.Drone.Contracts;
 using Hive.Network.Keepers;
 using Hive.Network.LoadBalancers;
 using Hive.Network.Segment;

@@ -1,12 +1,9 @@
 using System.Collections.Immutable;
 using System.Net;
 using Hive.Client.Kubernetes;
-using Hive.Drone;
-using Hive.Drone.Runtimes;
-using Hive.Drone.Session;
+using Hive.Drone.Contracts;
 using Hive.Network.Encryption;
 using Hive.Network.FrontDoor;
-using Hive.Network.LoadBalancers;
 using Hive.Network.Pods;
 using Hive.Network.Policies;
 using Hive.Network.Ports;

@@ -1,4 +1,4 @@
-using Hive.Drone;
+using Hive.Drone.Contracts;
 using Hive.Platform.Programs;
 
 namespace Hive.Network.Nftables;

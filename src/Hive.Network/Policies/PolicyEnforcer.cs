@@ -3,9 +3,7 @@ using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
-using Hive.Drone.Desired;
-using Hive.Drone.Pods;
-using Hive.Drone.Runtimes;
+using Hive.Drone.Contracts;
 using Hive.Network.Nftables;
 using Hive.Network.Pods;
 using Hive.Network.Routes;
@@ -111,7 +109,7 @@ internal sealed class PolicyEnforcer : IDisposable
         lock (_questions) _questions.Remove(pod, out question);
         ReceivedPolicies? received = await (question ?? AskSharedAsync()).WaitAsync(cancellation);
         // Pods from the node's own manifests can start without any queen.
-        bool mayStart = received is not null || pod.Value.StartsWith(DesiredPod.StaticPrefix, StringComparison.Ordinal)
+        bool mayStart = received is not null || pod.Value.StartsWith(PodUid.StaticPrefix, StringComparison.Ordinal)
             || _kept.Confirmed.Contains(pod.Value);
         if (!mayStart) return OrderOutcome.Retry("NetworkNotReady", "no queen has sent the network policies of the pod");
         string? problem = await TakeAsync(received, received is null ? null : pod, cancellation);

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
-using Hive.Drone.Pods;
+using Hive.Drone.Contracts;
 using Hive.Network.Encryption;
 using Hive.Network.Nftables;
 using Hive.Objects;

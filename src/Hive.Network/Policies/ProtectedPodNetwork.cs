@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
-using Hive.Drone.Pods;
-using Hive.Drone.Runtimes;
+using Hive.Drone.Contracts;
 using Hive.Network.Pods;
 
 namespace Hive.Network.Policies;

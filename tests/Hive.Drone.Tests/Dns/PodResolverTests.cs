@@ -1,4 +1,5 @@
 using System.Net;
+using Hive.Drone.Contracts;
 using Hive.Drone.Dns;
 using Hive.Objects;
 using Xunit;

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using Hive.Drone.Contracts;
 using Hive.Drone.Desired;
 using Hive.Drone.Pods;
 using Hive.Drone.Shell;

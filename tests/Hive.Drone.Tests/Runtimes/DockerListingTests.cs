@@ -1,4 +1,5 @@
 using Docker.DotNet.Models;
+using Hive.Drone.Contracts;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Runtimes.Docker;
 using Xunit;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Hive.Drone.Contracts;
 using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Runtimes.Process;

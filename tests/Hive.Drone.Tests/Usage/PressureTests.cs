@@ -1,5 +1,5 @@
+using Hive.Drone.Contracts;
 using Hive.Drone.Desired;
-using Hive.Drone.Pods;
 using Hive.Drone.Tests.Support;
 using Hive.Drone.Usage;
 using Hive.Objects;

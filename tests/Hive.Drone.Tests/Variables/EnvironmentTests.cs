@@ -1,7 +1,6 @@
-using System.Collections.Immutable;
+using Hive.Drone.Contracts;
 using Hive.Drone.Tests.Support;
 using Hive.Drone.Variables;
-using Hive.Drone.Pods;
 using Hive.Objects;
 using Xunit;
 

@@ -1,4 +1,4 @@
-using Hive.Drone.Pods;
+using Hive.Drone.Contracts;
 using Hive.Drone.Shell;
 using Hive.Drone.Tests.Support;
 using Hive.Objects;

@@ -1,3 +1,4 @@
+using Hive.Drone.Contracts;
 using Hive.Drone.Shell;
 using Hive.Drone.Shell.CsiApi;
 using Hive.Drone.Tests.Support;

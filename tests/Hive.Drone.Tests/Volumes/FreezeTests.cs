@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Hive.Drone.Pods;
+using Hive.Drone.Contracts;
 using Hive.Drone.Shell;
 using Hive.Images.Volumes.Snapshots;
 using Xunit;

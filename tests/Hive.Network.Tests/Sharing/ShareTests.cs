@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using FsCheck;
 using FsCheck.Fluent;
-using Hive.Drone.Pods;
+using Hive.Drone.Contracts;
 using Hive.Network.Nftables;
 using Hive.Network.Policies;
 using Hive.Network.Services;

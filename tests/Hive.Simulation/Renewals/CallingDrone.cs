@@ -1,4 +1,5 @@
 using System.Text;
+using Hive.Drone.Contracts;
 using Hive.Drone;
 using Hive.Drone.Journal;
 using Hive.Drone.Pods;

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using Google.Protobuf.Collections;
 using Grpc.Core;
+using Hive.Drone.Contracts;
 using Hive.Drone.Pods;
 using Hive.Objects;
 

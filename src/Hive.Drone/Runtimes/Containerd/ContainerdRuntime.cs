@@ -6,6 +6,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Grpc.Core;
+using Hive.Drone.Contracts;
 using Hive.Drone.Features;
 using Hive.Drone.Pods;
 using Hive.Platform;

@@ -1,5 +1,5 @@
-using System.Collections.Immutable;
 using System.Globalization;
+using Hive.Drone.Contracts;
 
 namespace Hive.Drone.Runtimes.Containerd;
 

@@ -1,4 +1,5 @@
 using Docker.DotNet.Models;
+using Hive.Drone.Contracts;
 
 namespace Hive.Drone.Runtimes.Docker;
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Hive.Drone.Contracts;
 using Hive.Drone.Pods;
 using Hive.Platform;
 

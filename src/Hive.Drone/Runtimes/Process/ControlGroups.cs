@@ -1,5 +1,5 @@
 using System.Globalization;
-using Hive.Drone.Pods;
+using Hive.Drone.Contracts;
 using Hive.Platform;
 
 namespace Hive.Drone.Runtimes.Process;

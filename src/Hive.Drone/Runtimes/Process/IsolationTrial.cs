@@ -1,3 +1,4 @@
+using Hive.Drone.Contracts;
 using Hive.Platform;
 
 namespace Hive.Drone.Runtimes.Process;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
-using Hive.Drone.Pods;
+using Hive.Drone.Contracts;
 
 namespace Hive.Drone.Runtimes.Process;
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using Hive.Drone.Contracts;
 using Hive.Drone.Pods;
 using Hive.Drone.Runtimes.Process.Oci;
 

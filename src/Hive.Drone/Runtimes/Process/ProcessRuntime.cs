@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
+using Hive.Drone.Contracts;
 using Hive.Drone.Features;
 using Hive.Drone.Pods;
 using Hive.Drone.Runtimes.Process.Oci;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Hive.Drone.Contracts;
 using Hive.Objects;
 using Hive.Platform;
 

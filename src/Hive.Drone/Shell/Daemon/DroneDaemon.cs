@@ -1,6 +1,4 @@
-using System.Net;
-using Hive.Client.Connections;
-using Hive.Client.Kubernetes;
+using Hive.Drone.Contracts;
 using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Serving;

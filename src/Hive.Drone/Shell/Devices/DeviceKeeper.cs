@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
 using Grpc.Core;
+using Hive.Drone.Contracts;
 using Hive.Drone.Desired;
 using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;

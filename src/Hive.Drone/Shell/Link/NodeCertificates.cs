@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
+using Hive.Drone.Contracts;
 using Hive.Platform.Certificates;
 
 namespace Hive.Drone.Shell;

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
-using Hive.Drone.Pods;
+using Hive.Drone.Contracts;
 
 namespace Hive.Drone.Shell;
 

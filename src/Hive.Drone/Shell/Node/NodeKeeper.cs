@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Hive.Drone.Contracts;
 using Hive.Drone.Session;
 using Hive.Objects;
 using Hive.Platform.Loops;

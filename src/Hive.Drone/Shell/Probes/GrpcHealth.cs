@@ -2,8 +2,8 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
+using Hive.Drone.Contracts;
 using Hive.Drone.Pods;
-using Hive.Platform;
 
 namespace Hive.Drone.Shell;
 

@@ -1,10 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net.Security;
 using System.Text;
-using Hive.Drone.Pods;
+using Hive.Drone.Contracts;
 using Hive.Objects;
 using Hive.Objects.Contracts;
-using Hive.Platform;
 
 namespace Hive.Drone.Shell;
 

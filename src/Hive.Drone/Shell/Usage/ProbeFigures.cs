@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Hive.Drone.Contracts;
 using Hive.Drone.Pods;
 
 namespace Hive.Drone.Shell;

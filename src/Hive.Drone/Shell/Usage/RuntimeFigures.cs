@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Hive.Drone.Contracts;
 using Hive.Drone.Pods;
 
 namespace Hive.Drone.Shell;

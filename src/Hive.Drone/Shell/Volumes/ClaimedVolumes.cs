@@ -1,7 +1,6 @@
+using Hive.Drone.Contracts;
 using Hive.Drone.Desired;
-using Hive.Drone.Pods;
 using Hive.Objects;
-using Hive.Platform;
 
 namespace Hive.Drone.Shell;
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using Hive.Drone.Contracts;
 using Hive.Drone.Dns;
 using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;

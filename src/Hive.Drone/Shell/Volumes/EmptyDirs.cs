@@ -1,6 +1,6 @@
 using System.Globalization;
+using Hive.Drone.Contracts;
 using Hive.Drone.Desired;
-using Hive.Drone.Pods;
 using Hive.Objects;
 using Hive.Platform;
 

@@ -1,6 +1,6 @@
 using System.Buffers.Text;
 using System.Text.Json;
-using Hive.Drone.Pods;
+using Hive.Drone.Contracts;
 using Hive.Objects;
 using Hive.Primitives;
 

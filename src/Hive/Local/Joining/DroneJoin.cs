@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Hive.Configuration;
-using Hive.Drone;
+using Hive.Drone.Contracts;
 using Hive.Drone.Shell;
 using Hive.Platform;
 using Hive.Platform.Certificates;

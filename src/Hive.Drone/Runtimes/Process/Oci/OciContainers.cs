@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json.Nodes;
+using Hive.Drone.Contracts;
 using Hive.Drone.Pods;
 using Hive.Images.Layers;
 using Hive.Platform;

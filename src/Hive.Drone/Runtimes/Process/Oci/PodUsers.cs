@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using Hive.Drone.Contracts;
 using Hive.Platform;
 using Hive.Platform.Programs;
 

@@ -1,4 +1,4 @@
-namespace Hive.Drone.Pods;
+namespace Hive.Drone.Contracts;
 
 /// <summary>The addresses of a pod or node: one, or one of each address family (dual stack).</summary>
 /// <param name="Primary">Empty if there is no address.</param>

@@ -1,4 +1,4 @@
-namespace Hive.Drone;
+namespace Hive.Drone.Contracts;
 
 /// <summary>Whether this machine may act in the name of its node.</summary>
 public enum NameStanding

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Hive.Drone.Pods;
 
-namespace Hive.Drone.Runtimes;
+namespace Hive.Drone.Contracts;
 
 /// <summary>
 /// Manages the network of this node's pods: each pod's address, the link into its network

@@ -1,4 +1,4 @@
-namespace Hive.Drone.Session;
+namespace Hive.Drone.Contracts;
 
 /// <summary>The relation between this machine and its node.</summary>
 public enum SessionState
@@ -28,7 +28,7 @@ public enum SessionState
     Removed,
 }
 
-/// <summary>What <see cref="NodeSession"/> has decided. All other parts of the drone and its network read this value.</summary>
+/// <summary>What <c>NodeSession</c> has decided. All other parts of the drone and its network read this value.</summary>
 public sealed record SessionView
 {
     public SessionState State { get; init; }

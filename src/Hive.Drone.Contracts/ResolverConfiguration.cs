@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Hive.Drone.Dns;
+namespace Hive.Drone.Contracts;
 
 /// <summary>The content of a resolv.conf file (resolv.conf(5)). Pure.</summary>
 public sealed record ResolverConfiguration(ImmutableArray<string> Servers, ImmutableArray<string> Searches, ImmutableArray<string> Options)

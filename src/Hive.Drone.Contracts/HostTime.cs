@@ -1,4 +1,4 @@
-namespace Hive.Drone;
+namespace Hive.Drone.Contracts;
 
 /// <summary>
 /// Monotonic time of this machine, including suspension (CLOCK_BOOTTIME), in units of 100 ns since
@@ -21,6 +21,3 @@ public readonly record struct HostTime(long Ticks) : IComparable<HostTime>
     public static HostTime? Earlier(HostTime? left, HostTime? right) =>
         left is { } a && right is { } b ? (a < b ? a : b) : left ?? right;
 }
-
-/// <summary>The two clocks for decisions: one for deadlines, one for displayed times.</summary>
-public readonly record struct DroneNow(HostTime Host, WallTime Wall);
