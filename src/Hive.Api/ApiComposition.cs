@@ -9,6 +9,7 @@ using Hive.Api.Encryption;
 using Hive.Api.Fairness;
 using Hive.Api.History;
 using Hive.Api.Http;
+using Hive.Api.Limits;
 using Hive.Api.Metrics;
 using Hive.Api.Queens;
 using Hive.Api.Rollbacks;
@@ -121,7 +122,7 @@ internal sealed class ApiComposition : IAsyncDisposable
         new DashboardData(Queen, Limits),
         new DifferenceEndpoint(),
         new TimelineEndpoint(Queen, Storage, Options.Timeline, _features.Timeline, _server.Authorizer, Time),
-        new UndoEndpoint(Queen, Storage, Store, _server.Served, _server.Authorizer, Options),
+        new UndoEndpoint(Queen, Storage, Store, _server.Served, _server.Authorizer, Options.Timeline, Options.Limits, Options.Storage),
         new EncryptionEndpoint(Queen, Options.Storage, Options.KeyFile, new SecretRewriter(Store, Options.Storage), Options.Timeline),
         new SettingsEndpoint(Store, Storage, _server.Served, Limits, ServiceRange.Dns(Options.ServiceRanges.Primary)),
         new TaskEndpoint(Queen, Store, Limits, Time),
@@ -136,7 +137,7 @@ internal sealed class ApiComposition : IAsyncDisposable
             AddNews = plain => _features.RenewalNews.Aggregate(plain, (answer, add) => add(answer)),
         };
         var statuses = new StatusBatches(Storage, Store, Limits);
-        var signing = new NodeSigning(Queen, Options, sessions, Credentials.Removed);
+        var signing = new NodeSigning(Queen, Options.Signer, Options.QueenUrls, Options.ClusterFile, sessions, Credentials.Removed);
         var forks = new ForkReports(Queen, Storage, Store, Limits);
         var policies = new PolicyFeed(_networkPolicies, Store, Limits, Time);
         return

@@ -1,4 +1,3 @@
-using Hive.Api.Branches;
 using Hive.Api.Drones;
 using Hive.Api.History;
 using Hive.Api.Http;

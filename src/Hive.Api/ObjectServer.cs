@@ -1,7 +1,7 @@
 using Hive.Admission;
 using Hive.Api.Admission;
 using Hive.Api.Aggregation;
-using Hive.Api.Authentication;
+using Hive.Api.Authorization.Bootstrap;
 using Hive.Api.Authorization;
 using Hive.Api.Authorization.Rbac;
 using Hive.Api.Discovery;
@@ -9,11 +9,13 @@ using Hive.Api.Drones;
 using Hive.Api.Fairness;
 using Hive.Api.Health;
 using Hive.Api.Http;
+using Hive.Api.Limits;
 using Hive.Api.OpenApi;
 using Hive.Api.Rollbacks;
 using Hive.Api.Storage;
 using Hive.Api.Subresources;
 using Hive.Api.Subresources.Proxy;
+using Hive.Api.Tunnels;
 using Hive.Api.Verbs;
 using Hive.Api.Watch;
 using Hive.Api.Webhooks;
@@ -70,7 +72,7 @@ internal sealed class ObjectServer : IDisposable
 
         var negotiation = new ContentNegotiation(limits, time);
         ResourceMetrics = new ResourceMetrics(Storage, Dialer, negotiation, limits, time);
-        Health = new HealthEndpoint(queen, options, Paths);
+        Health = new HealthEndpoint(queen, options.Version, Paths);
         _pods = new PodsByNode(queen);
         _outlines = new OutlineChanges(queen.Store, Storage);
         _jumps = new RevisionJumps(queen);

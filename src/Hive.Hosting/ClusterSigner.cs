@@ -1,8 +1,8 @@
 using System.Net;
 using System.Security.Cryptography;
 using Hive.Api.Authentication;
-using Hive.Api.Http;
-using Hive.Api.Queens;
+using Hive.Api.Documents;
+using Hive.Api.Protocol;
 using Hive.Configuration;
 using Hive.Platform;
 using Hive.Platform.Certificates;

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Security.Cryptography;
+using Hive.Api.Limits;
 using Hive.Api;
 using Hive.Api.Auditing;
 using Hive.Api.History;

@@ -1,4 +1,4 @@
-using Hive.Api;
+using Hive.Api.Limits;
 using Hive.Configuration;
 using Hive.Etcd;
 using Hive.Objects;

@@ -1,6 +1,5 @@
-using Hive.Api.Authentication;
-using Hive.Api.Authorization;
 using Hive.Api.Authorization.Rbac;
+using Hive.Api.Callers;
 using Hive.Objects;
 using Xunit;
 

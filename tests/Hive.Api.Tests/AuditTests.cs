@@ -2,6 +2,8 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Hive.Api.Auditing;
 using Hive.Api.Authorization;
+using Hive.Api.Callers;
+using Hive.Api.Http;
 using Hive.Api.Tests.Hosting;
 using Hive.Platform;
 using Xunit;

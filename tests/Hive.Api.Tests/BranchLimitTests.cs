@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Api.Branches;
+using Hive.Api.Limits;
 using Hive.Api.Tests.Hosting;
 using Hive.Store;
 using Xunit;

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using Hive.Api.Fairness;
+using Hive.Api.Limits;
 using Hive.Api.Tests.Hosting;
 using Microsoft.AspNetCore.Connections;
 using Xunit;

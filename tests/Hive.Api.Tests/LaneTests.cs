@@ -1,6 +1,7 @@
 using Hive.Api.Authorization;
-using Hive.Api.Fairness;
-using Hive.Api.Http;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
+using Hive.Api.Queues;
 using Xunit;
 
 namespace Hive.Api.Tests;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Reflection;
 using System.Runtime.CompilerServices;
-using Hive.Api.Fairness;
+using Hive.Api.Limits;
 using Hive.Objects;
 using Xunit;
 

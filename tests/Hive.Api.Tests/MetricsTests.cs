@@ -1,4 +1,5 @@
 using System.Net;
+using Hive.Api.Limits;
 using Hive.Api.Tests.Hosting;
 using Hive.Queen;
 using Xunit;

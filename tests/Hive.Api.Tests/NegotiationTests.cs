@@ -1,4 +1,4 @@
-using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Xunit;
 
 namespace Hive.Api.Tests;

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
+using Hive.Api.Callers;
 using Hive.Api.Tests.Hosting;
 using Hive.Objects;
 using Xunit;
@@ -141,7 +142,7 @@ public sealed class NewerKubernetesTests(ApiFixture api) : IClassFixture<ApiFixt
     [InlineData("user-info", "users", "bob", "dev", false)]
     [InlineData("user-info", "*", "bob", "dev", true)]
     [InlineData("user-info", "*", "bob", "system:masters", false)]
-    [InlineData("user-info", "*", "bob", Authentication.Caller.Queens, false)]
+    [InlineData("user-info", "*", "bob", Caller.Queens, false)]
     [InlineData("user-info", "*", "system:serviceaccount:default:a", null, false)]
     [InlineData("user-info", "*", "system:node:a", "system:nodes", false)]
     [InlineData("serviceaccount", "serviceaccounts", "system:serviceaccount:default:a", null, true)]

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Hive.Api.Drones;
 using Hive.Api.Storage;
 using Hive.Api.Tests.Hosting;
+using Hive.Api.Tunnels;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 using Xunit;

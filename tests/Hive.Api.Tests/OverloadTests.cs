@@ -3,7 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json.Nodes;
-using Hive.Api.Fairness;
+using Hive.Api.Limits;
 using Hive.Api.Tests.Hosting;
 using Xunit;
 

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using Hive.Api.Http;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Api.Tests.Hosting;
 using Hive.Api.Verbs;

@@ -1,4 +1,5 @@
-using Hive.Api.Fairness;
+using Hive.Api.Limits;
+using Hive.Api.Queues;
 using Xunit;
 
 namespace Hive.Api.Tests;

@@ -1,5 +1,5 @@
 using System.Net;
-using Hive.Api.Authentication;
+using Hive.Api.Callers;
 using Hive.Api.Certificates;
 using Hive.Api.Tests.Hosting;
 using Hive.Platform.Certificates;

@@ -1,5 +1,5 @@
 using System.IO.Pipelines;
-using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;

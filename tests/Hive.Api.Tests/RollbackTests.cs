@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Text.Json.Nodes;
+using Hive.Api.Limits;
 using Hive.Api.Rollbacks;
 using Hive.Api.Storage;
 using Hive.Api.Tests.Hosting;

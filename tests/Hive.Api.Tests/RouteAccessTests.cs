@@ -1,5 +1,6 @@
 using System.Net;
 using Hive.Api.Authorization;
+using Hive.Api.Http;
 using Hive.Api.Tests.Hosting;
 using Xunit;
 

@@ -1,4 +1,5 @@
 using Hive.Api.Authorization;
+using Hive.Api.Http;
 using Hive.Api.Tests.Hosting;
 using Hive.TestKit;
 using Xunit;

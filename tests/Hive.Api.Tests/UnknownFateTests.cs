@@ -1,5 +1,6 @@
 using System.Text;
-using Hive.Api.Http;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Api.Tests.Hosting;
 using Hive.Queen;

@@ -1,6 +1,6 @@
 using Hive.Admission;
-using Hive.Api.Authentication;
 using Hive.Api.Authorization;
+using Hive.Api.Callers;
 using Hive.Objects;
 
 namespace Hive.Api.Admission;

@@ -1,7 +1,7 @@
 using Hive.Admission;
-using Hive.Api.Authentication;
 using Hive.Api.Authorization;
 using Hive.Api.Authorization.Rbac;
+using Hive.Api.Callers;
 using Hive.Api.Storage;
 using Hive.Objects;
 

@@ -1,4 +1,6 @@
 using Hive.Api.Http;
+using Hive.Api.Protocol;
+using Hive.Api.Tunnels;
 using Hive.Objects;
 using Microsoft.AspNetCore.Http.Features;
 

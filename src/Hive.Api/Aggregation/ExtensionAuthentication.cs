@@ -1,14 +1,15 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Api.Authentication;
+using Hive.Api.Callers;
 using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Api.Verbs;
 using Hive.Objects;
 using Hive.Platform.Certificates;
 using Hive.Platform.Loops;
 using Hive.Primitives;
-using Hive.Store;
 
 namespace Hive.Api.Aggregation;
 

@@ -1,9 +1,8 @@
 using System.Net.Security;
 using System.Text;
-using Hive.Api.Authentication;
-using Hive.Api.Drones;
-using Hive.Api.Http;
-using Hive.Api.Subresources.Proxy;
+using Hive.Api.Callers;
+using Hive.Api.Protocol;
+using Hive.Api.Tunnels;
 using Hive.Objects;
 using Hive.Platform.Certificates;
 

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
-using Hive.Api.Authentication;
+using Hive.Api.Callers;
 using Hive.Api.Http;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
 using Hive.Api.Verbs;
 using Hive.Objects;
 using Hive.Platform.Loops;

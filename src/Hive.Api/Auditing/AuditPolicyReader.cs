@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json.Nodes;
+using Hive.Api.Http;
 
 namespace Hive.Api.Auditing;
 

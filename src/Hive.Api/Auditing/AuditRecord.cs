@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Hive.Api.Authentication;
-using Hive.Api.Authorization;
+using Hive.Api.Callers;
+using Hive.Api.Documents;
 using Hive.Api.Http;
 using Hive.Objects;
 using Hive.Primitives;

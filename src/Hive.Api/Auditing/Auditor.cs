@@ -1,5 +1,4 @@
-using Hive.Api.Authentication;
-using Hive.Api.Authorization;
+using Hive.Api.Callers;
 using Hive.Api.Http;
 using Hive.Platform;
 using Microsoft.Extensions.Logging;

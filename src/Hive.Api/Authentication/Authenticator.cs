@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography.X509Certificates;
 using Hive.Api.Authentication.Oidc;
-using Hive.Api.Dashboard;
-using Hive.Api.Drones;
+using Hive.Api.Callers;
 using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Objects;
 using Hive.Store;
@@ -17,7 +17,7 @@ namespace Hive.Api.Authentication;
 /// </summary>
 public sealed class Authenticator(
     ClientCertificates certificates, ServiceAccountTokens tokens, BootstrapTokens bootstrap, RemovedNodes removed, ObjectStorage storage,
-    StoreClient store, IdTokens people, BrowserSessions browsers, TimeProvider time)
+    StoreClient store, IdTokens people, BrowserSessionTable browsers, TimeProvider time)
 {
     /// <summary>A token outlasts the planned deletion of its account, pod or node by this time, as in Kubernetes.</summary>
     private static readonly TimeSpan DeletionLeeway = TimeSpan.FromMinutes(1);
@@ -37,7 +37,8 @@ public sealed class Authenticator(
             return request.Http.Connection.ClientCertificate is { } shown ? ByCertificate(shown) : Caller.Anonymous;
         }
         // A link is good only for opening a session.
-        bool isOfBrowser = BrowserSessions.IsSession(token) || (BrowserSessions.IsLink(token) && request.Path == SessionEndpoint.Path);
+        bool isOfBrowser = BrowserSessionTable.IsSession(token)
+            || (BrowserSessionTable.IsLink(token) && request.Path == SessionEndpoint.Path);
         if (!isOfBrowser) return await ByTokenAsync(token, request.Cancellation);
         LentCredential? session = browsers.Find(token);
         Outcome<Caller> lender = session switch

@@ -1,7 +1,8 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
-using Hive.Api.Http;
+using Hive.Api.Callers;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Api.Verbs;
 using Hive.Objects;

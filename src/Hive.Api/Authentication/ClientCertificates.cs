@@ -1,4 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
+using Hive.Api.Callers;
+using Hive.Api.Limits;
 using Hive.Platform.Certificates;
 
 namespace Hive.Api.Authentication;

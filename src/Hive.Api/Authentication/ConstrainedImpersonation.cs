@@ -1,4 +1,4 @@
-using Hive.Api.Authorization;
+using Hive.Api.Callers;
 using Hive.Platform.Certificates;
 
 namespace Hive.Api.Authentication;

@@ -1,5 +1,5 @@
 using System.Net;
-using Hive.Api.Http;
+using Hive.Api.Protocol;
 
 namespace Hive.Api.Authentication;
 

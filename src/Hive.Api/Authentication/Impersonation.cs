@@ -1,7 +1,10 @@
 using System.Buffers.Text;
 using System.Collections.Immutable;
 using Hive.Api.Authorization;
+using Hive.Api.Callers;
+using Hive.Api.Documents;
 using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Objects.Contracts;
 using Microsoft.Extensions.Primitives;
 
@@ -60,7 +63,7 @@ public sealed class Impersonation(Authorizer authorizer)
         request.Assumed = unlimited;
         AccessRequest? missing = unlimited.FirstOrDefault(right => !authorizer.IsGrantedByRole(user, right));
         if (missing is null) return wanted with { Groups = Complete(wanted.Name, wanted.Groups) };
-        foreach (var (assumed, rights) in ConstrainedImpersonation.Modes(user, wanted, unlimited, Pipeline.Describe(request)))
+        foreach (var (assumed, rights) in ConstrainedImpersonation.Modes(user, wanted, unlimited, RequestedAccess.Describe(request)))
         {
             // Only roles count, because the rules of Hive's own paths do not look at the verb.
             AccessRequest? lacked = rights.FirstOrDefault(right => !authorizer.IsGrantedByRole(user, right));

@@ -1,5 +1,8 @@
 using System.Text.Json.Nodes;
+using Hive.Api.Documents;
 using Hive.Api.Http;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
 
 namespace Hive.Api.Authentication;
 

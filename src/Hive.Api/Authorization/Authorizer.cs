@@ -1,5 +1,6 @@
-using Hive.Api.Authentication;
 using Hive.Api.Authorization.Rbac;
+using Hive.Api.Callers;
+using Hive.Api.Http;
 using Hive.Api.Storage;
 
 namespace Hive.Api.Authorization;

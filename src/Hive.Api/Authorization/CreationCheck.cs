@@ -1,5 +1,6 @@
+using Hive.Api.Callers;
 using Hive.Api.Http;
-using Hive.Api.Verbs;
+using Hive.Api.Protocol;
 
 namespace Hive.Api.Authorization;
 

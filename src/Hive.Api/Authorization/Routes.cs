@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
-using static Hive.Api.Authorization.RouteAudit;
-using static Hive.Api.Authorization.RouteCost;
-using static Hive.Api.Authorization.RouteRule;
+using Hive.Api.Http;
+using static Hive.Api.Http.RouteAudit;
+using static Hive.Api.Queues.RouteCost;
+using static Hive.Api.Http.RouteRule;
 
 namespace Hive.Api.Authorization;
 

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Hive.Api.History;
 using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Objects;
 using Hive.Primitives;

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Hive.Api.Authentication;
+using Hive.Api.Callers;
 using Hive.Objects;
 using Hive.Platform.Certificates;
 

@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using System.Reflection;
 using System.Security.Cryptography;
 using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Microsoft.AspNetCore.Http;
 
 namespace Hive.Api.Dashboard;

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Primitives;
 using Hive.Timeline;
 

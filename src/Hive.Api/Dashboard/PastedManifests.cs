@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
-using Hive.Api.Http;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
 using Hive.Objects;
 using Hive.Objects.Yaml;
 

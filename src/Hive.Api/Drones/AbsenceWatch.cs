@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Hive.Api.Storage;
+using Hive.Api.Tunnels;
 using Hive.Objects;
 using Hive.Platform.Loops;
 using Hive.Queen;

@@ -1,6 +1,7 @@
 using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
-using Hive.Api.Verbs;
+using Hive.Api.Tunnels;
 using Hive.Api.Webhooks;
 using Hive.Objects;
 using Hive.Store;

@@ -1,6 +1,9 @@
 using System.Text.Json.Nodes;
+using Hive.Api.Authentication;
+using Hive.Api.Documents;
 using Hive.Api.Fairness;
 using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Api.Rollbacks;
 using Hive.Objects.Contracts;
 
@@ -13,20 +16,10 @@ internal sealed class DroneEndpoint(
     Sessions sessions, StatusBatches statuses, NodeSigning signing, RemovedNodes removed, PolicyFeed policies, FairShares shares,
     NodeSights sights, ForkReports forks) : IEndpoint
 {
-    private const string Root = "/hive/v1/";
-
-    /// <summary>Whether this path renews the session of a drone.</summary>
-    public static bool IsRenewal(string path) =>
-        path.StartsWith(Root + "drones/", StringComparison.Ordinal) && path.EndsWith("/renew", StringComparison.Ordinal);
-
-    /// <summary>Whether this path takes a <see cref="ForkReport"/>.</summary>
-    public static bool IsFork(string path) =>
-        path.StartsWith(Root + "drones/", StringComparison.Ordinal) && path.EndsWith("/fork", StringComparison.Ordinal);
-
     public async ValueTask<bool> TryServeAsync(ApiRequest request)
     {
-        if (!request.Path.StartsWith(Root, StringComparison.Ordinal)) return false;
-        string[] parts = request.Path[Root.Length..].Split('/');
+        if (!request.Path.StartsWith(DronePaths.Root, StringComparison.Ordinal)) return false;
+        string[] parts = request.Path[DronePaths.Root.Length..].Split('/');
         if (parts is ["authority"] && request.IsMethod("GET"))
         {
             await request.AnswerLineAsync(200, signing.Authority);

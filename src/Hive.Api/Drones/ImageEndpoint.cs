@@ -1,7 +1,8 @@
 using System.Text.Json.Nodes;
 using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
-using Hive.Api.Subresources;
+using Hive.Api.Tunnels;
 using Hive.Objects;
 using Hive.Store;
 using Microsoft.AspNetCore.Http.Features;

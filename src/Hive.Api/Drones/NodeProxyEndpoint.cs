@@ -1,6 +1,8 @@
 using Hive.Api.Http;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
-using Hive.Api.Verbs;
+using Hive.Api.Tunnels;
 using Hive.Api.Webhooks;
 using Hive.Objects;
 using Hive.Store;

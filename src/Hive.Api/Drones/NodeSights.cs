@@ -1,8 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
-using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
-using Hive.Objects;
 using Hive.Objects.Contracts;
 using Hive.Store;
 

@@ -1,6 +1,8 @@
+using System.Collections.Immutable;
 using System.Net;
 using Hive.Api.Authentication;
 using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Objects;
 using Hive.Objects.Contracts;
@@ -13,10 +15,12 @@ namespace Hive.Api.Drones;
 /// Issues certificates to drones. The first one requires a join token, later ones the current
 /// certificate.
 /// </summary>
-public sealed class NodeSigning(IQueen queen, ApiServerOptions options, Sessions sessions, RemovedNodes removed)
+public sealed class NodeSigning(
+    IQueen queen, ICertificateSigner signer, Func<ImmutableArray<string>> queenUrls, Func<string?> clusterFile, Sessions sessions,
+    RemovedNodes removed)
 {
     /// <summary>The authority's certificate, with which a joining machine recognises the queens.</summary>
-    public AuthorityAnswer Authority => new(options.Signer.AuthorityPem);
+    public AuthorityAnswer Authority => new(signer.AuthorityPem);
 
     public async ValueTask<Outcome<JoinAnswer>> JoinAsync(ApiRequest request, JoinRequest body)
     {
@@ -48,9 +52,9 @@ public sealed class NodeSigning(IQueen queen, ApiServerOptions options, Sessions
         if (string.IsNullOrEmpty(csr)) return StatusErrors.BadRequest("csr must be a certificate signing request in PEM");
         IPAddress address = request.Http.Connection.RemoteIpAddress ?? IPAddress.Loopback;
         if (address.IsIPv4MappedToIPv6) address = address.MapToIPv4();
-        Outcome<string> signed = options.Signer.SignNode(csr, node, address, removal);
+        Outcome<string> signed = signer.SignNode(csr, node, address, removal);
         return signed.TryGet(out string? certificate, out error)
-            ? new JoinAnswer(certificate, options.Signer.AuthorityPem, [.. options.QueenUrls()], options.ClusterFile())
+            ? new JoinAnswer(certificate, signer.AuthorityPem, [.. queenUrls()], clusterFile())
             : error;
     }
 }

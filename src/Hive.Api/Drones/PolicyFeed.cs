@@ -1,15 +1,12 @@
 using System.Security.Cryptography;
+using Hive.Api.Documents;
 using Hive.Api.Http;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Objects;
-using Hive.Queen;
 
 namespace Hive.Api.Drones;
-
-/// <param name="Tag">Changes when the policies change.</param>
-/// <param name="Revision">The state from which the policies were computed. If a drone gets answers
-/// from two queens, it keeps the newer one.</param>
-public sealed record PolicyAnswer(string Tag, long Revision, NodePolicies Policies);
 
 /// <summary>
 /// Sends a drone the network policies of its pods. Without <c>after</c>, the answer includes every

@@ -1,6 +1,8 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using Hive.Api.Documents;
 using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Objects;
 using Hive.Objects.Contracts;

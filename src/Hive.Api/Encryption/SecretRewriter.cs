@@ -1,5 +1,6 @@
 using System.Text;
-using Hive.Api.Http;
+using Hive.Api.Documents;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Api.Verbs;
 using Hive.Objects;

@@ -1,7 +1,8 @@
-using Hive.Api.Authentication;
 using Hive.Api.Authorization;
-using Hive.Api.Drones;
+using Hive.Api.Callers;
 using Hive.Api.Http;
+using Hive.Api.Limits;
+using Hive.Api.Queues;
 
 namespace Hive.Api.Fairness;
 
@@ -34,7 +35,7 @@ internal sealed class FairShares(Authorizer authorizer, ApiLimits limits, TimePr
         }
         // Superusers have no limit for each caller. The limit of their level is as high as the process allows.
         if (user.IsSuperuser) return _superusers.EnterAsync(request.Http.Connection.Id, request.Cancellation);
-        if (user.NodeName.Length > 0 && DroneEndpoint.IsRenewal(request.Path)) return _sessions.EnterAsync(user.Name, request.Cancellation);
+        if (user.NodeName.Length > 0 && DronePaths.IsRenewal(request.Path)) return _sessions.EnterAsync(user.Name, request.Cancellation);
         if (user.IsSystem) return _system.EnterAsync(user.Name, request.Cancellation);
         return (authorizer.IsAdministrator(user) ? _administrators : _workloads).EnterAsync(user.Tenant, request.Cancellation);
     }

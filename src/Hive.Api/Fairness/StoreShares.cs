@@ -1,7 +1,7 @@
 using System.Text;
-using Hive.Api.Authentication;
 using Hive.Api.Authorization;
-using Hive.Api.Http;
+using Hive.Api.Callers;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Objects;
 using Hive.Queen;

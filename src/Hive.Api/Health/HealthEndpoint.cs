@@ -3,7 +3,9 @@ using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Hive.Api.Documents;
 using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Queen;
 
 namespace Hive.Api.Health;
@@ -11,7 +13,7 @@ namespace Hive.Api.Health;
 /// <summary>
 /// Health checks in Hive's own and in Kubernetes' format, the version, and the list of paths.
 /// </summary>
-public sealed class HealthEndpoint(IQueen queen, ApiServerOptions options, Func<IEnumerable<string>> paths) : IEndpoint
+public sealed class HealthEndpoint(IQueen queen, string version, Func<IEnumerable<string>> paths) : IEndpoint
 {
     /// <summary>
     /// True if the path is a health check. Health checks need no slot, because an overloaded queen
@@ -63,7 +65,7 @@ public sealed class HealthEndpoint(IQueen queen, ApiServerOptions options, Func<
         return request.AnswerLineAsync(IsReady ? 200 : 503, new JsonObject
         {
             ["status"] = IsReady ? "READY" : "NOT_READY",
-            ["version"] = options.Version,
+            ["version"] = version,
             ["mode"] = "QUEEN",
         });
     }

@@ -1,6 +1,6 @@
 using System.Text;
-using Hive.Api.Drones;
 using Hive.Api.Storage;
+using Hive.Api.Tunnels;
 using Hive.Objects;
 using Hive.Platform.Loops;
 using Hive.Store;

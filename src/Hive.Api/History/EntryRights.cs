@@ -1,5 +1,5 @@
-using Hive.Api.Authentication;
 using Hive.Api.Authorization;
+using Hive.Api.Callers;
 using Hive.Api.Storage;
 using Hive.Objects;
 using Hive.Store;
@@ -46,7 +46,7 @@ internal sealed class EntryRights(Authorizer authorizer, Caller user, StoreSnaps
         return revision >= OldestFor(new AccessRequest("get", group, resource, "", space, name));
     }
 
-    /// <summary>The oldest revision at which the access is allowed. See <see cref="Permit.OldestRevision"/>.</summary>
+    /// <summary>The oldest revision at which the access is allowed. See <see cref="Http.IPermit.OldestRevision"/>.</summary>
     private long OldestFor(AccessRequest access)
     {
         if (user.IsSuperuser) return 0;

@@ -1,4 +1,4 @@
-using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Objects;
 using Hive.Store;
 using Hive.Timeline;

@@ -1,5 +1,7 @@
 using System.Text.Json;
 using Hive.Api.Http;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
 using Hive.Timeline;
 
 namespace Hive.Api.History;

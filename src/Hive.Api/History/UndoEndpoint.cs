@@ -1,6 +1,8 @@
 using System.Text.Json.Nodes;
 using Hive.Api.Authorization;
 using Hive.Api.Http;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Objects;
 using Hive.Primitives;
@@ -16,8 +18,8 @@ namespace Hive.Api.History;
 /// same checks as any other write.
 /// </summary>
 internal sealed class UndoEndpoint(
-    IQueen queen, ObjectStorage storage, StoreClient store, ServedResources served, Authorizer authorizer, ApiServerOptions options)
-    : IEndpoint
+    IQueen queen, ObjectStorage storage, StoreClient store, ServedResources served, Authorizer authorizer, TimelineKeeper? timeline,
+    ApiLimits limits, StorageCodec codec) : IEndpoint
 {
     public async ValueTask<bool> TryServeAsync(ApiRequest request)
     {
@@ -33,7 +35,7 @@ internal sealed class UndoEndpoint(
         if (!request.Query.Number("revision").TryGet(out long? revision, out StatusError? error)) return error;
         if (revision is not > 0) return RouteSubject.MalformedUndo;
         if ((await store.FreshAsync(request.Cancellation)).Error is { } unread) return unread;
-        if (options.Timeline is { } timeline && revision < storage.Local.OldestKept.Value)
+        if (timeline is not null && revision < storage.Local.OldestKept.Value)
         {
             await timeline.SettleAsync(timeline.Limits.SettleTimeout, request.Cancellation);
         }
@@ -47,9 +49,9 @@ internal sealed class UndoEndpoint(
         if (revision < request.Permit.OldestRevision()) return StatusErrors.Expired(ApiRequest.BeforeNamespace);
         if (subject.KindIn(served.Current) is not { } kind) return StatusErrors.NoSuchResource;
         var name = new ObjectName(kind.Group, kind.Version, kind.Plural, kind.Kind, subject.Namespace, subject.Name);
-        if (!PastState.Open(now, options.Timeline, new(revision, null)).TryGet(out PastState? past, out StatusError? error)) return error;
+        if (!PastState.Open(now, timeline, new(revision, null)).TryGet(out PastState? past, out StatusError? error)) return error;
         // The cache of decoded objects must not get a version from the timeline, whose status may be a newer one.
-        var old = new ObjectStorage(queen, options.Limits, options.Storage);
+        var old = new ObjectStorage(queen, limits, codec);
         HiveObject? then = old.Find(past.Store.Snapshot(), kind, name.Namespace, name.Name)?.Value;
         if (then is null || past.Keys?.Unknown.Count > 0)
         {

@@ -1,9 +1,9 @@
 using System.Net;
-using Hive.Api.Auditing;
-using Hive.Api.Authentication;
-using Hive.Api.Authorization;
-using Hive.Api.Branches;
-using Hive.Api.Fairness;
+using Hive.Api.Callers;
+using Hive.Api.Documents;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
+using Hive.Api.Queues;
 using Hive.Objects;
 using Hive.Objects.Yaml;
 using Hive.Store;
@@ -117,7 +117,7 @@ public sealed class ApiRequest(HttpContext http, string path, ApiLimits limits, 
     internal Revision JudgedAt { get; init; }
 
     /// <summary>Null until the request is allowed.</summary>
-    internal Permit? Permit { get; set; }
+    internal IPermit? Permit { get; set; }
 
     public string Accept => Http.Request.Headers.Accept.ToString();
 

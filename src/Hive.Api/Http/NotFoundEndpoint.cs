@@ -1,3 +1,5 @@
+using Hive.Api.Protocol;
+
 namespace Hive.Api.Http;
 
 /// <summary>The last endpoint. Answers unknown paths with the list of known ones.</summary>

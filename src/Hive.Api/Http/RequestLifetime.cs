@@ -1,4 +1,4 @@
-using Hive.Api.Authorization;
+using Hive.Api.Protocol;
 using Hive.Queen;
 
 namespace Hive.Api.Http;
@@ -34,7 +34,7 @@ internal sealed class RequestLifetime(StallAlarm alarm, CancellationToken aborte
         return null;
     }
 
-    public void EndWith(Permit? permit)
+    public void EndWith(IPermit? permit)
     {
         if (_finished is not null || permit is not { CanBeRevoked: true }) return;
         _finished = new CancellationTokenSource();
@@ -58,7 +58,7 @@ internal sealed class RequestLifetime(StallAlarm alarm, CancellationToken aborte
     }
 
     /// <summary>If the permit cannot be judged, the request ends too.</summary>
-    private async Task GuardAsync(Permit permit, CancellationToken finished)
+    private async Task GuardAsync(IPermit permit, CancellationToken finished)
     {
         try
         {

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Hive.Api.Authorization;
+using Hive.Api.Callers;
 using Hive.Platform;
 
 namespace Hive.Api.Http;

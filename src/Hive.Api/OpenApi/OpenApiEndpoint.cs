@@ -1,6 +1,8 @@
 using System.Text.Json.Nodes;
 using Hive.Api.Aggregation;
 using Hive.Api.Http;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Objects;
 using Hive.Primitives;

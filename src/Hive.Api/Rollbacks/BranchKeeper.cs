@@ -1,3 +1,4 @@
+using Hive.Api.Documents;
 using Hive.Api.Storage;
 using Hive.Histories;
 using Hive.Platform.Loops;

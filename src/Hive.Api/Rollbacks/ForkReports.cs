@@ -1,5 +1,6 @@
-using Hive.Api.Drones;
-using Hive.Api.Http;
+using Hive.Api.Documents;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Histories;
 using Hive.Objects;

@@ -1,6 +1,7 @@
-using Hive.Api.Drones;
+using Hive.Api.Documents;
 using Hive.Api.Health;
 using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Histories;
 using Hive.Objects.Contracts;
@@ -41,7 +42,7 @@ internal sealed class HistoryGate(IQueen queen, StoreClient store, LaterEpochs l
     {
         if (request.Authenticated?.NodeName is not { Length: > 0 } node) return null;
         if (HistoryMark.Parse(request.Http.Request.Headers[HistoryMark.Header]) is not { } seen) return null;
-        bool isUrgent = DroneEndpoint.IsRenewal(request.Path) || DroneEndpoint.IsFork(request.Path) || HealthEndpoint.Handles(request.Path);
+        bool isUrgent = DronePaths.IsRenewal(request.Path) || DronePaths.IsFork(request.Path) || HealthEndpoint.Handles(request.Path);
         HistoryVerdict verdict = await JudgeAsync(node, seen, isUrgent, request.Cancellation);
         request.Http.Response.Headers[HistoryMark.Header] = verdict.Own.ToString();
         if (verdict.IsFork) request.Http.Response.Headers[HistoryMark.ForkHeader] = "true";

@@ -1,3 +1,4 @@
+using Hive.Api.Documents;
 using Hive.Platform.Loops;
 using Hive.Queen;
 

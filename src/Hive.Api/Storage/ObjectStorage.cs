@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text;
+using Hive.Api.Limits;
 using Hive.Objects;
 using Hive.Queen;
 using Hive.Store;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
-using Hive.Api.Http;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
 using Hive.Platform;
 using Hive.Queen;
 using Hive.Store;

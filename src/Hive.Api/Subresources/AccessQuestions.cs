@@ -1,5 +1,5 @@
-using Hive.Api.Authorization;
-using Hive.Api.Http;
+using Hive.Api.Callers;
+using Hive.Api.Protocol;
 using Hive.Objects;
 
 namespace Hive.Api.Subresources;

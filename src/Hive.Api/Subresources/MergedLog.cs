@@ -1,9 +1,10 @@
 using System.Net;
 using System.Text.Json;
-using Hive.Api.Drones;
 using Hive.Api.Http;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
-using Hive.Api.Verbs;
+using Hive.Api.Tunnels;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 using Hive.Store;

@@ -1,4 +1,5 @@
 using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Api.Verbs;
 
 namespace Hive.Api.Subresources;

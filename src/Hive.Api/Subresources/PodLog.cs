@@ -1,6 +1,7 @@
-using Hive.Api.Drones;
 using Hive.Api.Http;
-using Hive.Api.Verbs;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
+using Hive.Api.Tunnels;
 using Hive.Objects;
 using Microsoft.AspNetCore.Http;
 

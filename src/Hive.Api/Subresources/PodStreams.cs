@@ -1,6 +1,6 @@
-using Hive.Api.Drones;
 using Hive.Api.Http;
-using Hive.Api.Verbs;
+using Hive.Api.Protocol;
+using Hive.Api.Tunnels;
 using Hive.Api.Webhooks;
 
 namespace Hive.Api.Subresources;

@@ -1,5 +1,6 @@
 using Hive.Api.Http;
-using Hive.Api.Storage;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
 using Hive.Api.Verbs;
 using Hive.Api.Webhooks;
 using Hive.Objects;

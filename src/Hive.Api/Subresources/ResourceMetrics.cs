@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.Json.Nodes;
-using Hive.Api.Drones;
 using Hive.Api.Http;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
+using Hive.Api.Tunnels;
 using Hive.Api.Verbs;
 using Hive.Objects;
 using Hive.Store;

@@ -1,7 +1,9 @@
 using Hive.Api.Authentication;
 using Hive.Api.Authorization;
 using Hive.Api.Authorization.Rbac;
+using Hive.Api.Callers;
 using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Api.Verbs;
 using Hive.Objects;

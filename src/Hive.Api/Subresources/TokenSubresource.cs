@@ -1,6 +1,8 @@
 using Hive.Api.Authentication;
 using Hive.Api.Authorization;
+using Hive.Api.Callers;
 using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Api.Verbs;
 using Hive.Api.Webhooks;

@@ -1,15 +1,15 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using Hive.Api.Documents;
 using Hive.Api.Http;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Objects;
 using Hive.Queen;
 using Hive.Store;
 
 namespace Hive.Api.Tasks;
-
-/// <summary>Body of <c>POST /submit_task</c>.</summary>
-public sealed record SubmitRequest(string? Text);
 
 /// <summary>
 /// <c>POST /submit_task</c>. The task is first written to the log, so that it survives a failure of

@@ -1,6 +1,8 @@
 using System.Text.Json.Nodes;
 using Hive.Api.Authorization;
 using Hive.Api.Http;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
 using Hive.Objects;
 
 namespace Hive.Api.Verbs;

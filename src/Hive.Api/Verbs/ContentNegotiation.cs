@@ -1,6 +1,7 @@
 using System.Globalization;
 using Hive.Api.Http;
-using Hive.Api.Subresources;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 using Hive.Store;

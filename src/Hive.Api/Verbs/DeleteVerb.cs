@@ -1,4 +1,6 @@
 using Hive.Api.Http;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
 using Hive.Objects;
 
 namespace Hive.Api.Verbs;

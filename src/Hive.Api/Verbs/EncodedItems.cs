@@ -1,3 +1,4 @@
+using Hive.Api.Limits;
 using Hive.Api.Storage;
 using Hive.Objects;
 

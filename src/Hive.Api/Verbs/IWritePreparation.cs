@@ -1,4 +1,5 @@
 using Hive.Admission;
+using Hive.Api.Http;
 
 namespace Hive.Api.Verbs;
 

@@ -1,7 +1,7 @@
 using System.Buffers.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Hive.Api.Http;
+using Hive.Api.Protocol;
 
 namespace Hive.Api.Verbs;
 

@@ -1,5 +1,7 @@
 using Hive.Admission;
 using Hive.Api.Http;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Api.Webhooks;
 using Hive.Objects;

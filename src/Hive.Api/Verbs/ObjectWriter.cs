@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using Hive.Admission;
-using Hive.Api.Admission;
 using Hive.Api.Fairness;
 using Hive.Api.Http;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Api.Webhooks;
 using Hive.Objects;

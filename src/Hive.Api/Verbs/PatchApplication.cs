@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Objects;
 
 namespace Hive.Api.Verbs;
@@ -38,7 +39,7 @@ public sealed class PatchApplication
                 MakeIntegers(patched.Value);
             }
             byte[] json = HiveJson.WriteNode(patched.Value!);
-            if (GrowsBeyond(most, current, json)) return BodyValues.TooMany(most);
+            if (GrowsBeyond(most, current, json)) return BodyValueCounter.TooMany(most);
             return Decode(call, options, schema, apiVersion, kind, json, reported);
         });
     }
@@ -59,8 +60,8 @@ public sealed class PatchApplication
     /// <summary>Patches must not build an object that no body could hold. Its managed fields repeat each value.</summary>
     private static bool GrowsBeyond(int most, HiveObject current, byte[] patched)
     {
-        int values = patched.Length > most ? BodyValues.OfJson(patched, out _) : 0;
-        return values > 2L * most && values > BodyValues.OfJson(HiveJson.Write(current), out _);
+        int values = patched.Length > most ? BodyValueCounter.OfJson(patched, out _) : 0;
+        return values > 2L * most && values > BodyValueCounter.OfJson(HiveJson.Write(current), out _);
     }
 
     private static PatchOutcome Apply(string type, JsonObject current, byte[] body, TypeSchema schema, int mostValues) => type switch

@@ -1,5 +1,5 @@
 using System.Text;
-using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Objects;
 
 namespace Hive.Api.Verbs;

@@ -1,5 +1,6 @@
 using Hive.Api.Authorization;
 using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Objects;
 
 namespace Hive.Api.Verbs;

@@ -1,5 +1,5 @@
 using System.Net.WebSockets;
-using Hive.Api.Http;
+using Hive.Api.Protocol;
 
 namespace Hive.Api.Watch;
 

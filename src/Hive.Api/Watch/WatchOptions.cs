@@ -1,4 +1,5 @@
-using Hive.Api.Http;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
 
 namespace Hive.Api.Watch;
 

@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Microsoft.AspNetCore.Http;
 
 namespace Hive.Api.Watch;

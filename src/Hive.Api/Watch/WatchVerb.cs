@@ -1,5 +1,7 @@
-using Hive.Api.Fairness;
 using Hive.Api.Http;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
+using Hive.Api.Queues;
 using Hive.Api.Rollbacks;
 using Hive.Api.Storage;
 using Hive.Api.Verbs;

@@ -2,8 +2,8 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using Hive.Admission;
 using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
-using Hive.Api.Verbs;
 using Hive.Objects;
 using Hive.Store;
 

@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Hive.Admission;
-using Hive.Api.Http;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Objects;
 using Hive.Store;

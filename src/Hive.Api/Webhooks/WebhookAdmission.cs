@@ -1,6 +1,6 @@
 using Hive.Admission;
 using Hive.Api.Authorization;
-using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Objects;
 
 namespace Hive.Api.Webhooks;

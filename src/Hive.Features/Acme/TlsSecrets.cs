@@ -1,7 +1,8 @@
 using System.Text.Json.Nodes;
 using Hive.Acme;
-using Hive.Api.Authentication;
+using Hive.Api.Callers;
 using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Api.Verbs;
 using Hive.Objects;

@@ -1,5 +1,5 @@
 using Hive.Alerts;
-using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Api.Verbs;
 using Hive.Objects;

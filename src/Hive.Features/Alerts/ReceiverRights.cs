@@ -1,7 +1,7 @@
 using Hive.Admission;
 using Hive.Alerts;
-using Hive.Api.Authentication;
 using Hive.Api.Authorization;
+using Hive.Api.Callers;
 using Hive.Objects;
 
 namespace Hive.Features.Alerts;

@@ -1,5 +1,5 @@
 using System.Text;
-using Hive.Api.Authorization;
+using Hive.Api.Callers;
 using Hive.Api.Storage;
 using Hive.Diagnoses;
 using Hive.Objects;

@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Hive.Api.Callers;
 using Hive.Api;
 using Hive.Api.Authentication;
 using Hive.Api.Authorization;

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Security.Authentication;
+using Hive.Api.Tunnels;
 using Hive.Api;
 using Hive.Api.Drones;
 using Hive.Api.Storage;

@@ -1,5 +1,6 @@
-using Hive.Api.Authorization;
+using Hive.Api.Callers;
 using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Diagnoses;
 using Hive.Objects;

@@ -1,11 +1,10 @@
 using System.Net;
-using Hive.Api.Authentication;
 using Hive.Api.Authorization;
+using Hive.Api.Callers;
 using Hive.Api.Drones;
 using Hive.Api.History;
 using Hive.Api.Storage;
 using Hive.Diagnoses;
-using Hive.Objects;
 using Hive.Primitives;
 using Hive.Store;
 using Hive.Timeline;

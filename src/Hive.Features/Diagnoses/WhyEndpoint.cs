@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
-using Hive.Api;
-using Hive.Api.Authorization;
 using Hive.Api.Http;
+using Hive.Api.Limits;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Diagnoses;
 using Hive.Objects;

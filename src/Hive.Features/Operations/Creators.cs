@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using System.Text;
-using Hive.Api.Authentication;
 using Hive.Api.Authentication.Oidc;
 using Hive.Api.Authorization;
+using Hive.Api.Callers;
 using Hive.Api.Http;
 using Hive.Api.Storage;
 using Hive.Objects;

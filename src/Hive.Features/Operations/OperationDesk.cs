@@ -1,4 +1,4 @@
-using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Operations;
 using Hive.Queen;

@@ -1,4 +1,7 @@
 using System.Text.Json.Nodes;
+using Hive.Api.Callers;
+using Hive.Api.Documents;
+using Hive.Api.Protocol;
 using Hive.Api;
 using Hive.Api.Authorization;
 using Hive.Api.Branches;

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
+using Hive.Api.Callers;
+using Hive.Api.Limits;
 using Hive.Api;
-using Hive.Api.Authentication;
 using Hive.Api.Authorization;
 using Hive.Api.Branches;
 using Hive.Api.Drones;

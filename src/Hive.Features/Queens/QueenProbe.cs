@@ -3,7 +3,7 @@ using System.Net.Http.Headers;
 using System.Security.Authentication;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Hive.Api;
+using Hive.Api.Limits;
 using Hive.Platform;
 using Hive.Platform.Certificates;
 using Hive.Primitives;

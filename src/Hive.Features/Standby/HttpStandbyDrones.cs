@@ -1,6 +1,6 @@
 using System.Net;
 using System.Security.Authentication;
-using Hive.Api.Drones;
+using Hive.Api.Tunnels;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 

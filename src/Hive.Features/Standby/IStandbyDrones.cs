@@ -1,4 +1,4 @@
-using Hive.Api.Drones;
+using Hive.Api.Tunnels;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 

@@ -1,4 +1,5 @@
 using Hive.Admission;
+using Hive.Api.Http;
 using Hive.Api.Verbs;
 using Hive.Objects;
 using Hive.Standby;

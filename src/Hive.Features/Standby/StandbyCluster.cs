@@ -1,6 +1,7 @@
 using Hive.Admission;
 using Hive.Api.Drones;
 using Hive.Api.Storage;
+using Hive.Api.Tunnels;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 using Hive.Standby;

@@ -1,5 +1,6 @@
+using Hive.Api.Callers;
+using Hive.Api.Http;
 using Hive.Api;
-using Hive.Api.Authentication;
 using Hive.Api.Storage;
 using Hive.Api.Verbs;
 using Hive.Objects;

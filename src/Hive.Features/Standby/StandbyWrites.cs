@@ -1,4 +1,3 @@
-using Hive.Api.Drones;
 using Hive.Api.Storage;
 using Hive.Objects;
 using Hive.Store;

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Platform;
 using Hive.Platform.Loops;

@@ -1,7 +1,8 @@
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
+using Hive.Api.Callers;
+using Hive.Api.Protocol;
 using Hive.Api;
-using Hive.Api.Authentication;
 using Hive.Api.Http;
 using Hive.Queen;
 using Hive.Upgrades;

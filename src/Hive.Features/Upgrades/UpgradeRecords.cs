@@ -1,6 +1,6 @@
+using Hive.Api.Protocol;
 using Hive.Api;
 using Hive.Api.Drones;
-using Hive.Api.Http;
 using Hive.Api.Storage;
 using Hive.Api.Verbs;
 using Hive.Features.Queens;

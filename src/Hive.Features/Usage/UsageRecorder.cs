@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Hive.Api;
+using Hive.Api.Limits;
 using Hive.Api.Storage;
 using Hive.Api.Subresources;
 using Hive.Objects;

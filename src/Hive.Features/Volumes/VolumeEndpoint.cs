@@ -1,8 +1,9 @@
 using Hive.Api.Authorization;
-using Hive.Api.Drones;
+using Hive.Api.Callers;
 using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
-using Hive.Api.Subresources;
+using Hive.Api.Tunnels;
 using Hive.Objects;
 using Hive.Queen;
 using Hive.Store;

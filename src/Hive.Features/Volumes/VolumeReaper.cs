@@ -1,7 +1,8 @@
-using Hive.Api.Authentication;
+using Hive.Api.Callers;
 using Hive.Api.Drones;
+using Hive.Api.Http;
 using Hive.Api.Storage;
-using Hive.Api.Subresources;
+using Hive.Api.Tunnels;
 using Hive.Api.Verbs;
 using Hive.Objects;
 using Hive.Platform.Loops;

@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
-using Hive.Api.Authentication;
+using Hive.Api.Callers;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Context;

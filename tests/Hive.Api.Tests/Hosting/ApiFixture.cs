@@ -6,13 +6,14 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Admission;
 using Hive.Api.Auditing;
+using Hive.Api.Documents;
 using Hive.Api.History;
+using Hive.Api.Limits;
 using Hive.Configuration;
 using Hive.Features;
 using Hive.Objects;
 using Hive.Platform;
 using Hive.Platform.Certificates;
-using Hive.Store;
 using Xunit;
 
 namespace Hive.Api.Tests.Hosting;
@@ -83,7 +84,7 @@ public sealed class ApiFixture : IAsyncLifetime
             Signer = Authority,
             ServiceAccountKey = ECDsa.Create(ECCurve.NamedCurves.nistP256),
             QueenUrls = () => ["https://127.0.0.1:6443"],
-            GrantQueen = () => new Queens.QueenGrant("{}", Authority.AuthorityPem, "key", "", "", ""),
+            GrantQueen = () => new QueenGrant("{}", Authority.AuthorityPem, "key", "", "", ""),
             Limits = Limits,
             Time = Time,
             Features = new StandardFeatures(new() { IngressHttpPort = IngressHttpPort, CertificateRound = TimeSpan.FromMilliseconds(100) }),

@@ -1,6 +1,6 @@
-using Hive.Api.Authentication;
-using Hive.Api.Authorization;
 using Hive.Api.Authorization.Rbac;
+using Hive.Api.Callers;
+using Hive.Api.Http;
 using Hive.Objects;
 
 namespace Hive.Api.Tests.Hosting;

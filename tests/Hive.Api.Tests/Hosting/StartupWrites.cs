@@ -1,4 +1,5 @@
 using System.Text;
+using Hive.Api.Documents;
 using Hive.Objects;
 using Hive.Store;
 
@@ -18,7 +19,7 @@ internal static class StartupWrites
             && Keys.Contains(Encoding.UTF8.GetString(put.Key.Span)));
 
     private static bool IsBranch(Command command) =>
-        command is GuardedCommand { Inner: SetRecordCommand set } && set.Name.Span.SequenceEqual(Rollbacks.StoreHistory.RecordName.Span);
+        command is GuardedCommand { Inner: SetRecordCommand set } && set.Name.Span.SequenceEqual(StoreHistory.RecordName.Span);
 
     private static string KeyOf(HiveObject item)
     {

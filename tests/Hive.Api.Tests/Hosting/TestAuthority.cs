@@ -2,7 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Hive.Api.Authentication;
-using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Platform.Certificates;
 
 namespace Hive.Api.Tests.Hosting;

@@ -1,5 +1,5 @@
 using System.Text;
-using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Api.Verbs;
 using Hive.Objects;
 using static Hive.Fuzz.Parser;

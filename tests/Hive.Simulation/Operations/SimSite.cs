@@ -1,6 +1,5 @@
 using Hive.Api.Http;
-using Hive.Api.Storage;
-using Hive.Api.Verbs;
+using Hive.Api.Protocol;
 using Hive.Features.Operations;
 using Hive.Objects;
 using Hive.Operations;

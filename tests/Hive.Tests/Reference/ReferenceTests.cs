@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Reflection;
 using System.Text.RegularExpressions;
-using Hive.Api;
+using Hive.Api.Limits;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Drone;

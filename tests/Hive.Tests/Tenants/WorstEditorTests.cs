@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Hive.Api.Authorization;
+using Hive.Api.Http;
 using Hive.Platform.Certificates;
 using Hive.TestKit;
 using Hive.Tests.Compatibility;

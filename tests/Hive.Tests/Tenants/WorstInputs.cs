@@ -1,5 +1,7 @@
 using System.Text;
 using Hive.Api.Authorization;
+using Hive.Api.Http;
+using Hive.Api.Queues;
 
 namespace Hive.Tests.Tenants;
 

@@ -1,16 +1,15 @@
 using System.CommandLine;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
-using Hive.Api;
 using Hive.Api.Authentication.Oidc;
 using Hive.Api.Dashboard;
+using Hive.Api.Limits;
 using Hive.Backups;
 using Hive.Client.Connections;
 using Hive.Commands.Applying;
 using Hive.Commands.Backup;
 using Hive.Configuration;
 using Hive.Context;
-using Hive.Drone.Runtimes;
 using Hive.Drone.Shell;
 using Hive.Hosting;
 using Hive.Hosting.AsEtcd;

@@ -1,6 +1,7 @@
 using System.Buffers.Text;
 using System.Text.Json;
-using Hive.Api.Http;
+using Hive.Api.Callers;
+using Hive.Api.Protocol;
 using Hive.Api.Storage;
 using Hive.Objects;
 using Hive.Primitives;

@@ -1,4 +1,5 @@
 using System.Net;
+using Hive.Api.Limits;
 
 namespace Hive.Api.Authentication.Oidc;
 

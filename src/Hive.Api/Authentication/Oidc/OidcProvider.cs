@@ -3,7 +3,7 @@ using System.Security.Authentication;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Hive.Api.Http;
+using Hive.Api.Protocol;
 using Hive.Platform.Certificates;
 using Hive.Platform.Outside;
 using Hive.Primitives;

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json;
-using Hive.Api.Http;
+using Hive.Api.Callers;
+using Hive.Api.Protocol;
 using Hive.Objects;
 
 namespace Hive.Api.Authentication.Oidc;

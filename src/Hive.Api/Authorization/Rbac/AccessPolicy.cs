@@ -1,5 +1,5 @@
 using System.Collections.Frozen;
-using Hive.Api.Authentication;
+using Hive.Api.Callers;
 using Hive.Objects;
 
 namespace Hive.Api.Authorization.Rbac;

@@ -1,3 +1,4 @@
+using Hive.Api.Callers;
 using Hive.Objects;
 
 namespace Hive.Api.Authorization.Rbac;

@@ -1,7 +1,7 @@
 using System.IO.Compression;
-using Hive.Api.Drones;
 using Hive.Api.Http;
-using Hive.Api.Verbs;
+using Hive.Api.Protocol;
+using Hive.Api.Tunnels;
 using Hive.Api.Webhooks;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;

@@ -1,5 +1,5 @@
-using Hive.Api.Authorization;
 using Hive.Api.Authorization.Rbac;
+using Hive.Api.Callers;
 using Hive.Objects;
 
 namespace Hive.Commands.Logins;
