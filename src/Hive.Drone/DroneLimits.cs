@@ -170,11 +170,11 @@ public static class DroneLimits
     /// Maximum time for an answer of the container engine, as in Kubernetes. A start that takes longer is tried again. Pulls, exports and
     /// streams have no limit.
     /// </summary>
-    public static readonly TimeSpan EngineAnswer = TimeSpan.FromMinutes(2);
+    public static readonly TimeSpan EngineTimeout = TimeSpan.FromMinutes(2);
 
     /// <summary>
     /// Maximum time for containerd to create a container. If the image was imported, containerd unpacks it only then. A layer that was
-    /// interrupted starts again from its beginning, so a large one would never be complete within <see cref="EngineAnswer"/>.
+    /// interrupted starts again from its beginning, so a large one would never be complete within <see cref="EngineTimeout"/>.
     /// </summary>
     public static readonly TimeSpan ImageUnpacked = TimeSpan.FromMinutes(30);
 

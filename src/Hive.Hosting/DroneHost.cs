@@ -3,8 +3,6 @@ using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Drone.Contracts;
-using Hive.Drone;
-using Hive.Drone.Runtimes;
 using Hive.Drone.Shell;
 using Hive.Network;
 using Hive.Network.Keepers;

@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
-using Hive.Drone;
+using Hive.Drone.Shell;
 using Hive.Hosting;
 using Hive.Platform.Loops;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -18,6 +18,9 @@ public sealed record FeatureRow(PodFeatures Feature, string What, string Fields)
 /// <summary>The rows of the table of fields and runtimes. <see cref="RuntimeAbilities"/> has its columns.</summary>
 public static class FeatureTable
 {
+    /// <summary>The reason of the event for a field that is not honoured.</summary>
+    public const string NotEnforced = "NotEnforced";
+
     public static IReadOnlyList<FeatureRow> Rows { get; } =
     [
         new(PodFeatures.User, "its own user or group", "runAsUser, runAsGroup")
@@ -106,7 +109,7 @@ public static class FeatureTable
         },
         new(PodFeatures.HostPorts, "a port of the machine", "hostPort")
         {
-            OfPod = pod => !pod.Spec.HostNetwork && PodPlanner.AllContainers(pod).Any(c => c.Ports.Any(port => port.HostPort > 0)),
+            OfPod = pod => !pod.Spec.HostNetwork && PodContainers.Of(pod).Any(c => c.Ports.Any(port => port.HostPort > 0)),
         },
         new(PodFeatures.Sysctls, "kernel parameters", "sysctls") { OfPod = pod => pod.Spec.SecurityContext?.Sysctls.Count > 0 },
         new(PodFeatures.RuntimeClass, "another runtime", "runtimeClassName") { OfPod = pod => pod.Spec.RuntimeClassName?.Length > 0 },

@@ -10,7 +10,7 @@ internal static class PodGroupPaths
     public static string? LackBelow(string? pods) => pods switch
     {
         null => "the drone cannot write the control groups of containers. Run the drone and its engine as root",
-        ProcessIds.Slice => "systemd manages the engine's control groups. Give each container limits of its own, "
+        PidLimits.Slice => "systemd manages the engine's control groups. Give each container limits of its own, "
             + "use the process runtime, or set the engine's cgroup driver to cgroupfs",
         _ => null,
     };

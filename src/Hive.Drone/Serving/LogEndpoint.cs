@@ -3,7 +3,6 @@ using System.Text;
 using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Serving.Streams;
-using Hive.Drone.Shell;
 using Hive.Objects;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -33,7 +32,7 @@ internal sealed class LogEndpoint(IContainerRuntime runtime, TimeProvider clock)
     {
         if (LogQuery.TryRead(context.Request.Query, clock.GetUtcNow(), out string problem) is not { } query) return (400, problem);
         string name = pod.Desired!.Name;
-        if (!PodPlanner.AllContainers(pod.Desired.Pod).Any(c => c.Name == container))
+        if (!PodContainers.Of(pod.Desired.Pod).Any(c => c.Name == container))
         {
             return (400, $"container {container} is not valid for pod {name}");
         }

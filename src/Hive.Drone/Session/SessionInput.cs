@@ -21,7 +21,7 @@ internal abstract record SessionInput
     /// <summary><see cref="NodeSession.TickLength"/> has passed while the machine was asking.</summary>
     public sealed record Tick : SessionInput;
 
-    /// <summary>The lease as <see cref="DroneNode"/> knows it now.</summary>
+    /// <summary>The lease as <c>DroneNode</c> knows it now.</summary>
     /// <param name="IsRenewed">True once the deadline on disk comes from a renewal of this process.</param>
     public sealed record LeaseSeen(bool IsGranted, bool IsRenewed, HostTime? Deadline, HostTime Now) : SessionInput
     {

@@ -1,5 +1,4 @@
 using Hive.Drone.Pods;
-using Hive.Drone.Probes;
 using Hive.Objects;
 using MessageParts = Hive.Objects.Contracts.MessageParts;
 

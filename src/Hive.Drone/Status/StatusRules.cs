@@ -1,6 +1,5 @@
 using Hive.Drone.Contracts;
 using Hive.Drone.Pods;
-using Hive.Drone.Probes;
 using Hive.Objects;
 
 namespace Hive.Drone.Status;
@@ -188,12 +187,4 @@ public static class PhaseRules
         if (PodStatuses.IsFinal(before)) return before;
         return before == PodPhase.Running && now == PodPhase.Pending ? PodPhase.Running : now;
     }
-}
-
-/// <summary>Converts to Kubernetes' times, which are in whole seconds.</summary>
-internal static class Wall
-{
-    public static Time ToTime(WallTime wall) => new((wall.Ticks - DateTimeOffset.UnixEpoch.Ticks) / TimeSpan.TicksPerSecond);
-
-    public static Time? ToTime(WallTime? wall) => wall is { } known ? ToTime(known) : null;
 }

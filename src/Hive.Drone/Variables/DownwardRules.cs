@@ -41,7 +41,7 @@ public static class DownwardRules
     {
         value = null;
         Container? container = selector.ContainerName.Length == 0 || selector.ContainerName == own.Name
-            ? own : PodPlanner.AllContainers(pod).FirstOrDefault(c => c.Name == selector.ContainerName);
+            ? own : PodContainers.Of(pod).FirstOrDefault(c => c.Name == selector.ContainerName);
         int dot = selector.Resource.IndexOf('.', StringComparison.Ordinal);
         if (container is null || dot < 0) return false;
         string resource = selector.Resource[(dot + 1)..];

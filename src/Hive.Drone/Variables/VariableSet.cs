@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Hive.Drone.Pods;
 
 namespace Hive.Drone.Variables;
 

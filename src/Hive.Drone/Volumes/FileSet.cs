@@ -46,7 +46,7 @@ public static class FileSet
     private static uint? SharedUser(Pod pod)
     {
         long? shared = pod.Spec.SecurityContext?.RunAsUser;
-        long?[] users = [.. PodPlanner.AllContainers(pod).Select(c => c.SecurityContext?.RunAsUser ?? shared).Distinct()];
+        long?[] users = [.. PodContainers.Of(pod).Select(c => c.SecurityContext?.RunAsUser ?? shared).Distinct()];
         return users is [{ } user] ? (uint)user : null;
     }
 
@@ -179,7 +179,7 @@ public static class FileSet
             }
             if (item.ResourceFieldRef is { } resource)
             {
-                Container? container = PodPlanner.AllContainers(pod).FirstOrDefault(c => c.Name == resource.ContainerName);
+                Container? container = PodContainers.Of(pod).FirstOrDefault(c => c.Name == resource.ContainerName);
                 if (container is null || !DownwardRules.TryResource(pod, container, resource, sources.Facts, out text))
                 {
                     return $"unsupported container resource: {resource.Resource}";

@@ -1,7 +1,6 @@
 using System.Net;
 using Hive.Commands.Health;
 using Hive.Configuration;
-using Hive.Drone.Runtimes;
 using Hive.Drone.Shell;
 using Hive.Local;
 using Hive.Objects.Contracts;

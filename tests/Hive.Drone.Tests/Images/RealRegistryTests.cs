@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using Hive.Drone.Runtimes.Process.Cells;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Runtimes.Process;
 using Hive.Drone.Tests.Support;

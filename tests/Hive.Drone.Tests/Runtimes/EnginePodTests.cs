@@ -337,7 +337,7 @@ public abstract class EnginePodTests(IContainerEngine engine)
 
         await drone.UntilAsync("running", () => Of(drone, "pod")?.State.Running is not null);
         string root = Directory.Exists("/sys/fs/cgroup/pids") ? "/sys/fs/cgroup/pids" : "/sys/fs/cgroup";
-        string home = root + Hive.Drone.Runtimes.ProcessIds.OfMachine.Home(), id = Of(drone, "pod")!.ContainerID.Split("://")[1];
+        string home = root + Hive.Drone.Runtimes.PidLimits.OfMachine.Home(), id = Of(drone, "pod")!.ContainerID.Split("://")[1];
         string parent = Assert.Single([home, $"{home}/{drone.NodeName}", $"{root}/hive.slice"],
             group => Directory.Exists(group) && Directory.GetDirectories(group, $"*{id}*").Length > 0);
         Assert.Matches("^[0-9]+$", await File.ReadAllTextAsync($"{parent}/pids.max"));

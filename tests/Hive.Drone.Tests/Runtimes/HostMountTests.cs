@@ -1,6 +1,5 @@
+using Hive.Drone.Runtimes.Process.Cells;
 using Hive.Drone.Runtimes;
-using Hive.Drone.Runtimes.Process;
-using Hive.Drone.Tests.Support;
 using Hive.TestKit;
 using Xunit;
 

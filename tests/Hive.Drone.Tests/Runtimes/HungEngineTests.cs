@@ -15,7 +15,7 @@ public sealed class HungEngineTests : IDisposable
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Shorter than the drone's default patience, which must not be what ends a request.</summary>
-    private static readonly TimeSpan Deadline = DroneLimits.EngineAnswer / 2;
+    private static readonly TimeSpan Deadline = DroneLimits.EngineTimeout / 2;
     private readonly string _folder = Directory.CreateTempSubdirectory("hive-hung-").FullName;
 
     private string Path => System.IO.Path.Combine(_folder, "engine.sock");

@@ -14,7 +14,7 @@ public sealed class LastWordsTests
     {
         IContainerRuntime runtime = DispatchProxy.Create<IContainerRuntime, EndlessLog>();
 
-        string words = await LastWords.ReadAsync(runtime, "c", CancellationToken.None, TimeSpan.FromMilliseconds(200))
+        string words = await LastWordsReader.ReadAsync(runtime, "c", CancellationToken.None, TimeSpan.FromMilliseconds(200))
             .WaitAsync(Poll.Limit);
 
         Assert.Equal("out of paper\n", words);

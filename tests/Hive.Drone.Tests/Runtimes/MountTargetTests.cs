@@ -1,4 +1,4 @@
-using Hive.Drone.Runtimes.Process;
+using Hive.Drone.Runtimes.Process.Cells;
 using Xunit;
 
 namespace Hive.Drone.Tests.Runtimes;

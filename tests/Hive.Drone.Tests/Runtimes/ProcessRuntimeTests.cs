@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Hive.Drone.Contracts;
 using Hive.Drone.Pods;
+using Hive.Drone.Runtimes.Process.Cells;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Runtimes.Process;
 using Hive.Drone.Tests.Support;
@@ -122,7 +123,7 @@ public sealed class ProcessAdoptionTests
     {
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
         await drone.UntilAsync("session", () => drone.Daemon.IsReady);
-        var deadline = new Hive.Drone.Shell.DeadlineFile(
+        var deadline = new DeadlineFile(
             Path.Combine(drone.Directory, "deadline"), Hive.Drone.Shell.NodeDescription.MachineBootId, NullLogger.Instance);
         TimeSpan Left() => deadline.Read()!.Value - HeldUpStart.Boottime();
 

@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Hive.Drone.Contracts;
 using Hive.Drone.Desired;
+using Hive.Drone.Planning;
 using Hive.Drone.Shell;
 using Hive.Objects;
 using SessionRequest = Hive.Objects.Contracts.SessionRequest;

@@ -8,7 +8,7 @@ public sealed class ProcessIdTests : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("hive-pids-").FullName;
 
-    private ProcessIds Ids => new($"{_root}/groups", $"{_root}/proc");
+    private PidLimits Ids => new($"{_root}/groups", $"{_root}/proc");
 
     public void Dispose() => Directory.Delete(_root, recursive: true);
 

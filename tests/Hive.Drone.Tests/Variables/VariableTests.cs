@@ -1,4 +1,5 @@
 using System.Text;
+using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Tests.Support;
 using Hive.Drone.Variables;

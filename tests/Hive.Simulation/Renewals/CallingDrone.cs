@@ -1,5 +1,6 @@
 using System.Text;
 using Hive.Drone.Contracts;
+using Hive.Drone.Planning;
 using Hive.Drone;
 using Hive.Drone.Journal;
 using Hive.Drone.Pods;

@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Hive.Platform;
 
 namespace Hive.Drone.Runtimes.Containerd;
 
@@ -24,7 +23,7 @@ internal sealed class ContainerdConnection : IDisposable
     /// <param name="patience">Maximum time for an answer, unless a request says otherwise.</param>
     public ContainerdConnection(string socket, TimeSpan? patience = null)
     {
-        (_socket, _patience) = (socket, patience ?? DroneLimits.EngineAnswer);
+        (_socket, _patience) = (socket, patience ?? DroneLimits.EngineTimeout);
         var handler = new SocketsHttpHandler
         {
             ConnectCallback = (_, cancellation) =>

@@ -122,7 +122,7 @@ internal sealed class ContainerdObserver : IDisposable
             Attempt = attempt,
             SpecHash = hash,
             ImageId = container.ImageRef,
-            TerminationMessage = TerminationMessage.Read(known.TerminationFile)
+            TerminationMessage = TerminationMessageFile.Read(known.TerminationFile)
         };
         pods[pod.Uid] = pod with { Containers = pod.Containers.Add(seen) };
     }
@@ -164,7 +164,7 @@ internal sealed class ContainerdObserver : IDisposable
             status.Reason == OutOfMemory, neverRan ? null : At(status.StartedAt),
             ended ? At(status.FinishedAt) : null, neverRan ? status.Message : "", ImageDigest: ImageReference.Pinned([status.ImageRef]));
         string? termination = ended
-            ? status.Mounts.FirstOrDefault(m => m.HostPath.EndsWith(TerminationMessage.FileName, StringComparison.Ordinal))?.HostPath
+            ? status.Mounts.FirstOrDefault(m => m.HostPath.EndsWith(TerminationMessageFile.FileName, StringComparison.Ordinal))?.HostPath
             : null;
         return new Known(status.State, seen, status.LogPath, termination);
     }

@@ -43,7 +43,7 @@ public sealed class ContainerdRuntime : IContainerRuntime
         (_socketPath, _logs, _node) = (socketPath, Path.Combine(folder, "logs"), new RuntimeNode(cluster, node));
         _containerd = new ContainerdConnection(socketPath);
         _images = new ContainerdImages(_containerd);
-        _configs = new PodConfigs(_node, _logs, ProcessIds.OfMachine.Home());
+        _configs = new PodConfigs(_node, _logs, PidLimits.OfMachine.Home());
         _observer = new ContainerdObserver(_containerd, _node, _starts);
     }
 
@@ -69,7 +69,7 @@ public sealed class ContainerdRuntime : IContainerRuntime
         if ((string?)settings?["sandboxImage"] is { Length: > 0 } pause) await _images.EnsureSandboxImageAsync(pause, cancellation);
         string usual = (string?)settings?["containerd"]?["defaultRuntimeName"] is { Length: > 0 } name ? name : "runc";
         bool isSystemd = (bool?)settings?["containerd"]?["runtimes"]?[usual]?["options"]?["SystemdCgroup"] == true;
-        if (isSystemd) _configs = new PodConfigs(_node, _logs, ProcessIds.Slice);
+        if (isSystemd) _configs = new PodConfigs(_node, _logs, PidLimits.Slice);
         _layers = new LayerSync((string?)settings?["containerdRootDir"]);
         Version = version;
         return null;
@@ -223,8 +223,8 @@ public sealed class ContainerdRuntime : IContainerRuntime
     private void LimitProcesses(string id, ContainerSpec spec, bool isStarted)
     {
         if (KernelFeatures.HasUnifiedControlGroups || spec.ProcessLimit is not { } most) return;
-        if (ControlGroup == ProcessIds.Slice) ProcessIds.OfMachine.TryLimit($"/{ProcessIds.Slice}/cri-containerd-{id}.scope", most);
-        else ProcessIds.OfMachine.TryLimit($"{PodGroupPaths.ParentOf(_configs.GroupParent, spec)}/{id}", most, create: !isStarted);
+        if (ControlGroup == PidLimits.Slice) PidLimits.OfMachine.TryLimit($"/{PidLimits.Slice}/cri-containerd-{id}.scope", most);
+        else PidLimits.OfMachine.TryLimit($"{PodGroupPaths.ParentOf(_configs.GroupParent, spec)}/{id}", most, create: !isStarted);
     }
 
     public async Task<OrderOutcome> ResizeContainerAsync(string runtimeId, ContainerAmounts amounts, CancellationToken cancellation)
@@ -390,7 +390,7 @@ public sealed class ContainerdRuntime : IContainerRuntime
         }
         var stop = new Cri.StopContainerRequest { ContainerId = id, Timeout = EngineStop.WholeSeconds(grace) };
         return Settled(await _containerd.AskAsync(_containerd.Pods.StopContainerAsync, stop, cancellation,
-            grace + DroneLimits.EngineAnswer));
+            grace + DroneLimits.EngineTimeout));
     }
 
     /// <summary>

@@ -31,8 +31,8 @@ internal static class DockerFeatures
         if (info?.SecurityOptions?.Contains("name=rootless") == true) return null;
         return info?.CgroupDriver switch
         {
-            "systemd" => ProcessIds.Slice,
-            "cgroupfs" => ProcessIds.OfMachine.Home(),
+            "systemd" => PidLimits.Slice,
+            "cgroupfs" => PidLimits.OfMachine.Home(),
             _ => null,
         };
     }

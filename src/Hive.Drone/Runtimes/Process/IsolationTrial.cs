@@ -1,4 +1,5 @@
 using Hive.Drone.Contracts;
+using Hive.Drone.Runtimes.Process.Cells;
 using Hive.Platform;
 
 namespace Hive.Drone.Runtimes.Process;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Hive.Drone.Contracts;
+using Hive.Drone.Runtimes.Process.Cells;
 using Hive.Images.Layers;
 using Hive.Platform;
 

@@ -1,4 +1,5 @@
 using Hive.Drone.Features;
+using Hive.Drone.Runtimes.Process.Cells;
 using Hive.Drone.Runtimes.Process.Oci;
 using Hive.Platform;
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Hive.Drone.Contracts;
 using Hive.Drone.Pods;
+using Hive.Drone.Runtimes.Process.Cells;
 using Hive.Drone.Runtimes.Process.Oci;
 
 namespace Hive.Drone.Runtimes.Process;

@@ -6,6 +6,7 @@ using System.Runtime.CompilerServices;
 using Hive.Drone.Contracts;
 using Hive.Drone.Features;
 using Hive.Drone.Pods;
+using Hive.Drone.Runtimes.Process.Cells;
 using Hive.Drone.Runtimes.Process.Oci;
 using Hive.Images.Store;
 using Hive.Objects;

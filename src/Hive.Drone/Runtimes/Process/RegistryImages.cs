@@ -1,4 +1,5 @@
 using System.Net;
+using Hive.Drone.Runtimes.Process.Cells;
 using Hive.Images.Registries;
 using Hive.Images.Store;
 using Hive.Objects;

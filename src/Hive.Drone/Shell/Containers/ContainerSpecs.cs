@@ -64,7 +64,7 @@ internal sealed class ContainerSpecs(IContainerRuntime runtime, ContainerMounts 
     private static SandboxSpec Sandbox(DesiredPod pod, int attempt, string hostname)
     {
         var ports = ImmutableArray.CreateBuilder<(int, string, string, int)>();
-        foreach (Container container in PodPlanner.AllContainers(pod.Pod))
+        foreach (Container container in PodContainers.Of(pod.Pod))
         {
             foreach (ContainerPort port in container.Ports.Where(p => p.HostPort > 0))
             {
@@ -77,7 +77,7 @@ internal sealed class ContainerSpecs(IContainerRuntime runtime, ContainerMounts 
             HostIpc = pod.Pod.Spec.HostIPC,
             HasOwnUsers = pod.Pod.Spec.HostUsers == false,
             SeLinux = pod.Pod.Spec.SecurityContext?.SeLinuxOptions,
-            IsPrivileged = PodPlanner.AllContainers(pod.Pod).Any(c => c.SecurityContext?.Privileged == true),
+            IsPrivileged = PodContainers.Of(pod.Pod).Any(c => c.SecurityContext?.Privileged == true),
             Sysctls = (pod.Pod.Spec.SecurityContext?.Sysctls ?? []).ToImmutableSortedDictionary(SysctlRules.Name, s => s.Value,
                 StringComparer.Ordinal),
         };
@@ -254,7 +254,7 @@ internal sealed class ContainerSpecs(IContainerRuntime runtime, ContainerMounts 
     /// <summary>Renews the limit of all pods, whose group an engine may just have made. Returns the limit of one container.</summary>
     private long LimitProcesses()
     {
-        ProcessRoom room = ProcessIds.OfMachine.Confine(runtime.ControlGroup);
+        ProcessRoom room = PidLimits.OfMachine.Confine(runtime.ControlGroup);
         return settings().Get(SettingTable.PodPidsLimit) is > 0 and var most ? most : room.ForContainer;
     }
 }

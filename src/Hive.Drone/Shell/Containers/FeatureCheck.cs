@@ -11,10 +11,8 @@ namespace Hive.Drone.Shell;
 /// <param name="Warnings">One for each feature without which it runs.</param>
 internal sealed record FeatureCheck(string Refusal, IReadOnlyList<OrderWarning> Warnings, PodFeatures Lacking)
 {
-    public const string Reason = "NotEnforced";
-
     public static Task<FeatureCheck> OfPodAsync(IFeatureSource runtime, Pod pod, string handler, CancellationToken cancellation) =>
-        RunAsync(runtime.For(pod, PodPlanner.AllContainers(pod)), "the pod",
+        RunAsync(runtime.For(pod, PodContainers.Of(pod)), "the pod",
             FeatureTable.Rows.Where(row => row.OfPod?.Invoke(pod) == true), handler, cancellation);
 
     public static Task<FeatureCheck> OfContainerAsync(
@@ -51,7 +49,8 @@ internal sealed record FeatureCheck(string Refusal, IReadOnlyList<OrderWarning> 
             if (await FindLackAsync(runtime, row.Feature, handler, cancellation) is not { } lack) continue;
             lacking |= row.Feature;
             string wish = $"{row.What} ({row.Fields})";
-            if (runtime.Abilities.Warned.HasFlag(row.Feature)) warnings.Add(new(Reason, $"{asker} runs without {wish}, because {lack}"));
+            bool isWarned = runtime.Abilities.Warned.HasFlag(row.Feature);
+            if (isWarned) warnings.Add(new(FeatureTable.NotEnforced, $"{asker} runs without {wish}, because {lack}"));
             else refusals.Add($"{asker} asks for {wish}, but {lack}, or remove the field");
         }
         return new FeatureCheck(string.Join("; ", refusals), warnings, lacking);

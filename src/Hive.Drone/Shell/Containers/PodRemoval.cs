@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Hive.Drone.Pods;
+using Hive.Drone.Runtimes.Process.Cells;
 using Hive.Drone.Runtimes;
-using Hive.Drone.Runtimes.Process;
 using Microsoft.Extensions.Logging;
 
 namespace Hive.Drone.Shell;

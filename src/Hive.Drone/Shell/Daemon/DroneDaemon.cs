@@ -1,5 +1,5 @@
 using Hive.Drone.Contracts;
-using Hive.Drone.Pods;
+using Hive.Drone.Planning;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Serving;
 using Hive.Objects;

@@ -1,8 +1,8 @@
+using Hive.Drone.Planning;
 using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Session;
 using Hive.Drone.Variables;
-using Hive.Objects;
 using Hive.Platform.Loops;
 
 namespace Hive.Drone.Shell;

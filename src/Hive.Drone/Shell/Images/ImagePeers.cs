@@ -5,9 +5,6 @@ using Hive.Images.Pushed;
 
 namespace Hive.Drone.Shell;
 
-/// <summary>Another node that has an image, and the address of its drone.</summary>
-public sealed record ImageSource(string Node, string Host, int Port);
-
 /// <summary>Fetches images from other drones. Needs only a small buffer in memory.</summary>
 internal sealed class ImagePeers(IContainerRuntime runtime, SharedImages shared, IQueenLink link, DroneOptions options) : IDisposable
 {

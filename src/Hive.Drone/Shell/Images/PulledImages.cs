@@ -54,7 +54,7 @@ internal sealed class PulledImages(string folder, IContainerRuntime runtime, Pod
         PodView[] unfinished = [.. pods.Where(pod => !pod.Memory.HasOnlyLogs)];
         HashSet<string> used = [.. unfinished.SelectMany(IdsOf)];
         IEnumerable<string> awaited = unfinished.Where(pod => pod is { Desired: not null, Memory.Record.Stage: < PodStage.Running })
-            .SelectMany(pod => PodPlanner.AllContainers(pod.Desired!.Pod)).Select(container => container.Image);
+            .SelectMany(pod => PodContainers.Of(pod.Desired!.Pod)).Select(container => container.Image);
         IEnumerable<string> mounted = unfinished.SelectMany(MountedBy);
         foreach (string name in awaited.Union(mounted).Where(name => ImageReference.TryParse(name, out _)))
         {

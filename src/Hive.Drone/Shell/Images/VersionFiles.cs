@@ -4,14 +4,6 @@ using Hive.Platform;
 
 namespace Hive.Drone.Shell;
 
-/// <summary>A version of a pushed image that this node's runtime has imported.</summary>
-/// <param name="Id">The runtime's id of the image.</param>
-/// <param name="CurrentAt">When this node last knew it as the version of its record.</param>
-internal sealed record ImageVersion(string Image, Digest Digest, string Id, DateTime CurrentAt)
-{
-    public string Record => PushedImages.RecordName(Image)!;
-}
-
 /// <summary>Stores one file for each <see cref="ImageVersion"/>: three lines, and the time as the file's own.</summary>
 internal sealed class VersionFiles(string folder)
 {

@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Drone.Contracts;
 using Hive.Drone.Desired;
+using Hive.Drone.Planning;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 using Hive.Primitives;

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using Hive.Drone.Desired;
+using Hive.Drone.Planning;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 

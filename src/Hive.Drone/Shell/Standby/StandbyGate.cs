@@ -8,6 +8,7 @@ namespace Hive.Drone.Shell;
 /// this node is its primary. The pod holds the volume before the question, so no move can overlook it.
 /// </summary>
 internal sealed class StandbyGate(StandbyVolumes volumes, IClaimFolders folders, ClaimHolders holders, IQueenLink link, TimeProvider clock)
+    : IStandbyGate
 {
     /// <summary>A new primary usually needs a second or two. Waiting for it spares the pod a warning and a back-off.</summary>
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(20), StartPoll = TimeSpan.FromMilliseconds(300);
@@ -15,14 +16,10 @@ internal sealed class StandbyGate(StandbyVolumes volumes, IClaimFolders folders,
     /// <summary>The leader usually admits a mount in its next round. This wait holds up the pod's other orders, so it is short.</summary>
     private static readonly TimeSpan AdmissionTimeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>True if the volume has the class, or if this node remembers so after a restore of an older state.</summary>
     public bool Guards(PersistentVolume volume) => StandbyStorage.Owns(volume) || volumes.Guarded.Contains(LocalStorage.FolderOf(volume));
 
-    /// <summary>True if this node has an image of the volume, even if queens that went back call the volume new.</summary>
     public bool HasImage(PersistentVolume volume) => volumes.Names.Contains(LocalStorage.FolderOf(volume));
 
-    /// <summary>Returns when a pod may take hold of the volume.</summary>
-    /// <exception cref="VolumeException">It may not.</exception>
     public async Task AwaitStartAsync(PersistentVolume volume, string node, CancellationToken cancellation)
     {
         long began = clock.GetTimestamp();
@@ -35,7 +32,6 @@ internal sealed class StandbyGate(StandbyVolumes volumes, IClaimFolders folders,
         Demand(volume, node);
     }
 
-    /// <summary>Says why no container of the pod may start. Returns null if one may.</summary>
     public async Task<string?> FindObstacleAsync(DesiredPod pod, CancellationToken cancellation)
     {
         if (volumes.IsEmpty) return null;

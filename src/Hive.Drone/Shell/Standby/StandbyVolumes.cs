@@ -8,7 +8,7 @@ using Hive.Standby;
 namespace Hive.Drone.Shell;
 
 /// <summary>The volumes of the class <c>standby</c> on this node. Without one, its loop only waits.</summary>
-internal sealed class StandbyVolumes
+internal sealed class StandbyVolumes : IStandbyFolders
 {
     /// <summary>With the time that pods get to stop, this stays below the 60 s of the unit.</summary>
     private static readonly TimeSpan HandOverTimeout = TimeSpan.FromSeconds(10), HandOverPoll = TimeSpan.FromMilliseconds(200);
@@ -47,9 +47,10 @@ internal sealed class StandbyVolumes
         ClaimFolders folders = volumes.Folders;
         var host = new BtrfsHost(options.DataDirectory, folders, options.Clock);
         ReplicaSite site = SiteOf(host, new ReplicaPeers(channel), loop, volumes.Holders, options);
-        folders.Standby = new StandbyVolumes(site);
-        folders.Gate = new StandbyGate(folders.Standby, folders, volumes.Holders, link, options.Clock);
-        return folders.Standby;
+        var standby = new StandbyVolumes(site);
+        folders.Standby = standby;
+        folders.Gate = new StandbyGate(standby, folders, volumes.Holders, link, options.Clock);
+        return standby;
     }
 
     public static ReplicaSite SiteOf(IReplicaHost host, IReplicaPeers peers, DroneLoop loop, ClaimHolders holders, DroneOptions options) =>
@@ -61,6 +62,10 @@ internal sealed class StandbyVolumes
         };
 
     public ReplicaWorker? Find(string name) => _workers.TryGetValue(name, out ReplicaWorker? worker) ? worker : null;
+
+    public bool IsLinked(string name) => Find(name)?.Replica.Store.IsLinked == true;
+
+    public long ChargedBytesOf(string name) => Find(name)?.Replica.Store.ChargedBytes ?? 0;
 
     /// <summary>Passes the leader's orders on, and returns the newest reports. It does not wait for the work.</summary>
     public async Task<ReplicaAnswer> FollowAsync(ReplicaOrder[] orders, bool showsIdleCopies, CancellationToken cancellation)
@@ -81,8 +86,6 @@ internal sealed class StandbyVolumes
         return new ReplicaAnswer(reports, _site.Host.FreeBytes, lack) { Process = _process };
     }
 
-    /// <summary>Lends snapshots of one moment. Returns false if a folder has another class, or gets no snapshot.</summary>
-    /// <param name="read">Gets the path of the snapshot's files for each folder.</param>
     public async Task<bool> TryLendAsync(
         string[] folders, bool mayPause, Func<Dictionary<string, string>, Task> read, CancellationToken cancellation)
     {

@@ -101,7 +101,7 @@ internal sealed class PressureWatch(
     private Disk? Measure(string folder)
     {
         if (DiskCalls.SpaceAt(folder) is not { } space) return null;
-        ProcessRoom processes = ProcessIds.OfMachine.Confine(runtime.ControlGroup);
+        ProcessRoom processes = PidLimits.OfMachine.Confine(runtime.ControlGroup);
         return new Disk(folder, space, new NodeCapacity(UsageReader.MemoryAvailable, space.Bytes, space.AvailableBytes)
         {
             InodesTotal = space.Inodes,

@@ -28,9 +28,9 @@ internal sealed class ClaimFolders(string dataDirectory) : IClaimFolders
     public ClaimSnapshots Snapshots => field ??= new ClaimSnapshots(this, dataDirectory);
 
     /// <summary>Set before the drone's loops start.</summary>
-    public StandbyVolumes? Standby { get; set; }
+    public IStandbyFolders? Standby { get; set; }
 
-    public StandbyGate? Gate { get; set; }
+    public IStandbyGate? Gate { get; set; }
 
     /// <summary>Runs work on a folder while that is not made, filled or removed.</summary>
     public Task ExclusivelyAsync(string name, Func<Task> work) => _gates.RunAsync(name, work);
@@ -130,7 +130,7 @@ internal sealed class ClaimFolders(string dataDirectory) : IClaimFolders
     private async Task BuildAsync(string handle, Func<string, Task> fill)
     {
         // A volume of the class standby is filled inside its image.
-        string? inside = Standby?.Find(handle)?.Replica.Store.IsLinked == true ? ReadLink(FolderOf(handle)) : null;
+        string? inside = Standby?.IsLinked(handle) == true ? ReadLink(FolderOf(handle)) : null;
         if (inside is not null && !Directory.Exists(inside)) throw new VolumeException($"the image of {handle} is not mounted");
         string unfinished = inside is null ? UnfinishedOf(handle) : inside + Unfinished;
         FileTree.Delete(unfinished);

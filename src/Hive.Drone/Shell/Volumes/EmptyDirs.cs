@@ -1,6 +1,8 @@
 using System.Globalization;
 using Hive.Drone.Contracts;
 using Hive.Drone.Desired;
+using Hive.Drone.Features;
+using Hive.Drone.Runtimes;
 using Hive.Objects;
 using Hive.Platform;
 
@@ -65,7 +67,7 @@ internal sealed class EmptyDirs(long nodeMemoryBytes) : IVolumeDriver
                 if (!Mounts.TryMountMemory(path, size, out string refusal))
                 {
                     string words = $"volume {Path.GetFileName(path)} is on disk, because the drone cannot mount memory: {refusal}";
-                    outcome = outcome with { Warnings = [new OrderWarning(FeatureCheck.Reason, words)] };
+                    outcome = outcome with { Warnings = [new OrderWarning(FeatureTable.NotEnforced, words)] };
                 }
             }
             UnixFileMode sticky = source.Medium == StorageMedium.Memory ? UnixFileMode.StickyBit : UnixFileMode.None;

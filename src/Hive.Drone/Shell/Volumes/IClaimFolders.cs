@@ -17,7 +17,7 @@ internal interface IClaimFolders
     Task<string?> CreateAsync(CSIPersistentVolumeSource volume, TimeSpan pauseLimit, CancellationToken cancellation);
 
     /// <summary>Null where no volume of the class <c>standby</c> can be.</summary>
-    StandbyGate? Gate => null;
+    IStandbyGate? Gate => null;
 
     /// <summary>Returns the target of a pod's link. Null if the pod has not prepared the volume.</summary>
     string? ReadLink(string path);

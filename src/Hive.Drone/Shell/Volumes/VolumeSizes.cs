@@ -46,7 +46,7 @@ internal sealed class VolumeSizes(ClaimFolders folders, TimeProvider clock) : IM
         long began = clock.GetTimestamp();
         // With the dot, a folder that the user has made a link is measured too.
         long bytes = DiskCalls.UseOf(folders.FolderOf(name) + "/.").Bytes;
-        bytes = Math.Max(bytes, folders.Standby?.Find(name)?.Replica.Store.ChargedBytes ?? 0);
+        bytes = Math.Max(bytes, folders.Standby?.ChargedBytesOf(name) ?? 0);
         TimeSpan rest = clock.GetElapsedTime(began) * RestFactor;
         return new Measurement(bytes, began, rest < LongestRest ? rest : LongestRest);
     }

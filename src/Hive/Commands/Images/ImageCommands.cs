@@ -6,6 +6,7 @@ using Hive.Context;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Runtimes.Containerd;
 using Hive.Drone.Runtimes.Docker;
+using Hive.Drone.Shell;
 using Hive.Images.Pushed;
 using Hive.Images.Store;
 using Hive.Objects;

@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
 using Hive.Drone.Contracts;
 using Hive.Drone.Pods;
+using Hive.Drone.Runtimes.Process.Cells;
 using Hive.Drone.Runtimes;
-using Hive.Drone.Runtimes.Process;
 using Hive.Drone.Runtimes.Process.Oci;
 using Hive.Images.Manifests;
 using Hive.Platform;

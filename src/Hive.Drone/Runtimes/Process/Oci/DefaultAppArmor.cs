@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using Hive.Drone.Runtimes.Process.Cells;
 using Hive.Platform;
 using Hive.Primitives;
 using Microsoft.Win32.SafeHandles;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Hive.Drone.Runtimes.Process.Cells;
 using Hive.Platform;
 
 namespace Hive.Drone.Runtimes.Process.Oci;

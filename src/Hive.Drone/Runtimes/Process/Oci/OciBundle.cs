@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
+using Hive.Drone.Runtimes.Process.Cells;
 using Hive.Images.Layers;
 using Hive.Images.Manifests;
 using Hive.Platform;

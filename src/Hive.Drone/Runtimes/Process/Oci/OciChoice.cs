@@ -1,3 +1,4 @@
+using Hive.Drone.Runtimes.Process.Cells;
 using Hive.Platform;
 
 namespace Hive.Drone.Runtimes.Process.Oci;

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Hive.Drone.Runtimes.Process.Cells;
 using Hive.Images.Layers;
 using Hive.Images.Manifests;
 using Hive.Platform;

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Drone.Contracts;
 using Hive.Drone.Pods;
+using Hive.Drone.Runtimes.Process.Cells;
 using Hive.Images.Layers;
 using Hive.Platform;
 using Hive.Primitives;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using Hive.Drone.Contracts;
+using Hive.Drone.Runtimes.Process.Cells;
 using Hive.Platform;
 using Hive.Platform.Programs;
 
