@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
 
 namespace Hive.Diagnoses;
 
@@ -11,6 +12,7 @@ public sealed record Since(DateTimeOffset Time, string User, long Revision, stri
 }
 
 /// <summary>The weight of a diagnosis.</summary>
+[JsonConverter(typeof(SeverityConverter))]
 public enum Severity : byte
 {
     /// <summary>Something does not serve.</summary>
@@ -24,7 +26,8 @@ public enum Severity : byte
 /// <param name="Id">The same for the same trouble in another state of the cluster.</param>
 /// <param name="Subject">The object that a person would look at first.</param>
 /// <param name="Summary">The effect. For a plan, it begins with "would".</param>
-public sealed record Diagnosis(string Id, string Rule, ObjectName Subject, string Summary, string Cause, string Remedy)
+public sealed record Diagnosis(
+    string Id, string Rule, [property: JsonPropertyName("object")] ObjectName Subject, string Summary, string Cause, string Remedy)
 {
     /// <summary>The annotation that lists the rules whose warnings an object's owner accepts.</summary>
     public const string Accept = "hive.io/accept";
@@ -35,17 +38,21 @@ public sealed record Diagnosis(string Id, string Rule, ObjectName Subject, strin
     public Severity Severity { get; init; }
 
     /// <summary>The cause without the output of programs and without users' values. Null if it quotes none.</summary>
+    [JsonIgnore]
     public string? PublicCause { get; init; }
 
     /// <summary>True for a warning that becomes a failure at a known time, such as the end of a certificate.</summary>
+    [JsonIgnore]
     public bool HasDeadline { get; init; }
 
     /// <summary>For a queen, the node that runs on the same machine.</summary>
+    [JsonIgnore]
     public ObjectName? Machine { get; init; }
 
     public IReadOnlyList<string> Evidence { get; init; } = [];
 
     /// <summary>A log whose last lines belong to the evidence.</summary>
+    [JsonIgnore]
     public RunningLog? Log { get; init; }
 
     /// <summary>Pods come last.</summary>

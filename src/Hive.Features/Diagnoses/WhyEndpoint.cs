@@ -49,9 +49,7 @@ internal sealed class WhyEndpoint(
         if (!outcome.TryGet(out Report? report, out StatusError? error)) return error;
         if (hasMajority) report = await logs.CompleteAsync(report, request.Cancellation);
         else report = report with { Verdict = Hive.Diagnoses.Health.Unknown, Note = $"{NoMajority} {report.Note}".TrimEnd() };
-        JsonObject answer = report.ToJson();
-        answer["majority"] = hasMajority;
-        return answer;
+        return (report with { HasMajority = hasMajority }).ToJson();
     }
 
     private Outcome<Report> Explain(ApiRequest request, ClusterFacts facts, WorkBudget budget)

@@ -7,9 +7,14 @@ namespace Hive.Timeline;
 /// <param name="IsDeleted">The change was the object's deletion.</param>
 public sealed record Undo(ObjectName Target, long Revision, bool IsDeleted = false)
 {
-    public string Command => IsDeleted
-        ? ShellCommand.Of($"hive undelete {WordsOf(Target)}").ToString()
-        : ShellCommand.Of($"hive rollback {WordsOf(Target)} --to {Revision} {Scope}").ToString();
+    /// <summary>An undo that is read from an answer has the server's command, and an empty target.</summary>
+    public string Command
+    {
+        get => field ?? (IsDeleted
+            ? ShellCommand.Of($"hive undelete {WordsOf(Target)}").ToString()
+            : ShellCommand.Of($"hive rollback {WordsOf(Target)} --to {Revision} {Scope}").ToString());
+        init;
+    }
 
     /// <summary>The rollback of a namespace would otherwise take back all later changes in it too.</summary>
     private ShellCommand Scope =>

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
+using Hive.Diagnoses;
 using Hive.Platform.Programs;
 using Hive.Primitives;
 using Hive.Terminal;
@@ -31,8 +32,7 @@ internal sealed class DemoMistake(LocalCluster local, KubernetesClient client, A
         say("a mistake: web now reads a Secret that does not exist; waiting until its rollout is stuck");
 
         string? undo = null;
-        if (!await DemoCommand.WithinAsync(async () => (undo = (string?)(await DiagnosesAsync())?.FirstOrDefault()?["undo"]?["command"])
-            is not null, cancellation))
+        if (!await DemoCommand.WithinAsync(async () => (undo = await FindUndoAsync()) is not null, cancellation))
         {
             return "hive why did not find the mistake";
         }
@@ -44,8 +44,13 @@ internal sealed class DemoMistake(LocalCluster local, KubernetesClient client, A
         return null;
     }
 
-    private async Task<JsonArray?> DiagnosesAsync() =>
-        (await client.GetAsync("/hive/v1/why?namespace=default", cancellation)).Body?["diagnoses"] as JsonArray;
+    private async Task<string?> FindUndoAsync() => await DiagnosesAsync() is [var first, ..] ? first.Undo?.Command : null;
+
+    private async Task<IReadOnlyList<Diagnosis>?> DiagnosesAsync()
+    {
+        ApiAnswer answer = await client.GetAsync("/hive/v1/why?namespace=default", cancellation);
+        return answer.Ok ? Report.Read(answer.Body).Diagnoses : null;
+    }
 
     private async Task<bool> IsHealedAsync()
     {

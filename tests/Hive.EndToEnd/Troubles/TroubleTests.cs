@@ -162,7 +162,7 @@ public sealed class TroubleTests(ITestOutputHelper output)
         return (await Tool.RunAsync(Tool.Hive, ["--profile", profile, "why", .. options])).Must().Output;
     }
 
-    private static string TextOf(JsonObject report) => string.Join('\n', DiagnosisText.Lines(report, ""));
+    private static string TextOf(JsonObject report) => string.Join('\n', DiagnosisText.Lines(Diagnoses.Report.Read(report), ""));
 
     /// <summary>Empty if the report and its text name exactly these troubles.</summary>
     private static string Complaints(Trouble[] troubles, JsonObject report, string text, bool asEditor)

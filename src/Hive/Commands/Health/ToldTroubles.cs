@@ -1,5 +1,5 @@
-using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
+using Hive.Diagnoses;
 using Hive.Objects;
 
 namespace Hive.Commands.Health;
@@ -11,21 +11,21 @@ internal sealed class ToldTroubles(ApiAnswer why)
     private const string Paths = "pod network";
     private const int Named = 3;
 
-    private readonly JsonNode[] _all = [.. (why.Body?["diagnoses"] as JsonArray ?? []).OfType<JsonNode>()];
+    private readonly Report _report = Report.Read(why.Body);
 
     /// <summary>The troubles of queens, nodes and the cluster itself.</summary>
     /// <param name="knowsStore">The caller has judged store and backups by the queens' etcd ports, so they are left out.</param>
     public IEnumerable<Finding> OfMachines(bool knowsStore) =>
-        from one in _all
-        let name = $"{one["object"]?["name"]}"
-        let kind = $"{one["object"]?["kind"]}".ToLowerInvariant()
-        where IsOfMachine(one) && !(knowsStore && ($"{one["rule"]}" == "store-full" || (kind, name) == ("cluster", "backups")))
+        from one in _report.Diagnoses
+        let name = one.Subject.Name
+        let kind = one.Subject.Kind.ToLowerInvariant()
+        where IsOfMachine(one) && !(knowsStore && (one.Rule == "store-full" || (kind, name) == ("cluster", "backups")))
         let check = IsOfPath(one) ? Paths : kind == "cluster" ? name : kind
         select new Finding(check, IsWarning(one) ? Verdict.Warning : Verdict.Bad,
-            TerminalText.Line($"{(kind == "receiver" ? $"{name}: " : "")}{one["cause"]}"), TerminalText.Line($"{one["remedy"]}"));
+            TerminalText.Line($"{(kind == "receiver" ? $"{name}: " : "")}{one.Cause}"), TerminalText.Line(one.Remedy));
 
     /// <summary>The good news of the paths between nodes. A broken one is among the troubles of machines.</summary>
-    public Finding[] OfWorkingPaths() => why.Ok && !_all.Any(one => IsOfNode(one) && (IsOfPath(one) || !IsWarning(one)))
+    public Finding[] OfWorkingPaths() => why.Ok && !_report.Diagnoses.Where(IsOfNode).Any(one => IsOfPath(one) || !IsWarning(one))
         ? [new(Paths, Verdict.Ok, "no node reports a broken path to another one")]
         : [];
 
@@ -35,25 +35,24 @@ internal sealed class ToldTroubles(ApiAnswer why)
         static Finding Unknown(string reason) =>
             new("workloads", Verdict.Warning, TerminalText.Line($"unknown: {reason.TrimEnd('.')}"), "see `hive why`");
         if (!why.Ok) return Unknown(why.Message);
-        JsonNode[] found = [.. _all.Where(one => !IsOfMachine(one) || (IsOfNode(one) && !IsWarning(one)))];
+        Diagnosis[] found = [.. _report.Diagnoses.Where(one => !IsOfMachine(one) || (IsOfNode(one) && !IsWarning(one)))];
         if (found.Length == 0)
         {
-            bool isKnown = (string?)why.Body?["verdict"] != "unknown" && (bool?)why.Body?["cut"] != true;
-            return isKnown ? new("workloads", Verdict.Ok, "no trouble found") : Unknown($"{why.Body?["note"]}");
+            bool isKnown = _report.Verdict != Diagnoses.Health.Unknown && !_report.IsCut;
+            return isKnown ? new("workloads", Verdict.Ok, "no trouble found") : Unknown(_report.Note);
         }
         IEnumerable<string> counts = found.CountBy(one => IsWarning(one) ? "warning" : "trouble")
             .Select(count => $"{count.Value} {count.Key}{(count.Value == 1 ? "" : "s")}");
-        string[] names = [.. found.Select(one => $"{one["object"]?["namespace"]}/{one["object"]?["name"]}".TrimStart('/')).Distinct()];
+        string[] names = [.. found.Select(one => $"{one.Subject.Namespace}/{one.Subject.Name}".TrimStart('/')).Distinct()];
         string text = $"{string.Join(", ", counts)} ({string.Join(", ", names.Take(Named))}{(names.Length > Named ? ", ..." : "")})";
         return new("workloads", Verdict.Warning, TerminalText.Line(text), "`hive why` names the causes");
     }
 
-    private static bool IsOfPath(JsonNode one) => $"{one["id"]}".Split(':').Contains(DroneConditions.PodNetworkDegraded);
+    private static bool IsOfPath(Diagnosis one) => one.Id.Split(':').Contains(DroneConditions.PodNetworkDegraded);
 
-    private static bool IsWarning(JsonNode one) => $"{one["severity"]}" == "warning";
+    private static bool IsWarning(Diagnosis one) => one.Severity == Severity.Warning;
 
-    private static bool IsOfNode(JsonNode one) => $"{one["object"]?["group"]}/{one["object"]?["resource"]}" == "/nodes";
+    private static bool IsOfNode(Diagnosis one) => one.Subject is { Group: "", Resource: "nodes" };
 
-    private static bool IsOfMachine(JsonNode one) =>
-        $"{one["object"]?["group"]}" == "hive.io" || (IsOfNode(one) && $"{one["rule"]}" != "unschedulable");
+    private static bool IsOfMachine(Diagnosis one) => one.Subject.Group == "hive.io" || (IsOfNode(one) && one.Rule != "unschedulable");
 }

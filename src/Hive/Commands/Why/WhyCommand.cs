@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Context;
+using Hive.Diagnoses;
 using Hive.Terminal;
 using Hive.Transfer.Verdicts;
 
@@ -49,7 +50,7 @@ internal static class WhyCommand
             }
             if (!answer.Ok || answer.Body is null) return CommandContext.Complain(answer, title);
             if (Output.TryWrite(output, answer.Body)) return 0;
-            DiagnosisText.PrintReport(answer.Body, parsed.GetValue(to) is { } service ? $"{title} to {service}" : title);
+            DiagnosisText.PrintReport(Report.Read(answer.Body), parsed.GetValue(to) is { } service ? $"{title} to {service}" : title);
             return 0;
         }));
         return command;
@@ -70,7 +71,7 @@ internal static class WhyCommand
         {
             throw new UsageException("name one object, as TYPE/NAME or TYPE NAME");
         }
-        if (Diagnoses.ClusterSubject.Parse($"{type}/{name}") is { } subject)
+        if (ClusterSubject.Parse($"{type}/{name}") is { } subject)
         {
             // A custom resource may also be called "cluster" or "receiver".
             (ResourceCatalog? catalog, _) = await ResourceCatalog.LearnAsync(context.Client, cancellation);
@@ -96,9 +97,10 @@ internal static class WhyCommand
     private static async Task<int> TellOfPodAsync(
         CommandContext context, string space, string pod, ApiAnswer answer, OutputForm output, CancellationToken cancellation)
     {
-        JsonObject? report = answer.Ok ? answer.Body : null, placement = null;
+        JsonObject? told = answer.Ok ? answer.Body : null, placement = null;
+        Report? report = told is null ? null : Report.Read(told);
         // A queen of an earlier release has only the scheduler's verdicts, and a role may grant only them.
-        if (report is null ? answer.Code is 403 or 404 : (bool?)report["majority"] != false)
+        if (report is null ? answer.Code is 403 or 404 : report.HasMajority != false)
         {
             ApiAnswer placed = await context.Client.GetAsync($"/why/{Uri.EscapeDataString(space)}/{Uri.EscapeDataString(pod)}",
                 cancellation);
@@ -106,10 +108,10 @@ internal static class WhyCommand
             else if (report is not null && placed.Code != 403) CommandContext.Complain(placed, "the scheduler's verdicts");
         }
         if (report is null && placement is null) return CommandContext.Complain(answer, $"pod/{pod}");
-        var both = new JsonObject((placement ?? []).Concat(report ?? [])
+        var both = new JsonObject((placement ?? []).Concat(told ?? [])
             .Select(field => KeyValuePair.Create(field.Key, field.Value?.DeepClone())));
         if (Output.TryWrite(output, both)) return 0;
-        bool isTroubled = report?["diagnoses"] is JsonArray { Count: > 0 };
+        bool isTroubled = report is { Diagnoses.Count: > 0 };
         if (placement is null || isTroubled) DiagnosisText.PrintReport(report!, $"pod/{pod}");
         if (placement is null) return 0;
         if (isTroubled) Console.WriteLine();
