@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Hive.Commands.Health;
 using Xunit;
 
@@ -17,15 +16,15 @@ public sealed class ElectionWaitTests
     public async Task Queens_are_asked_again_only_for_the_length_of_an_election(string first, string later, int questions)
     {
         var clock = new QuestionClock();
-        Task<JsonArray> AskAsync() => Task.FromResult(Queens(++clock.Questions == 1 ? first : later));
+        Task<QueenRow[]> AskAsync() => Task.FromResult(Queens(++clock.Questions == 1 ? first : later));
 
-        JsonArray queens = await ElectionWait.AskAsync(AskAsync, clock, CancellationToken.None).WaitAsync(Poll.Limit);
+        QueenRow[] queens = await ElectionWait.AskAsync(AskAsync, clock, CancellationToken.None).WaitAsync(Poll.Limit);
 
         Assert.Equal(questions, clock.Questions);
-        Assert.Equal(Queens(questions == 1 ? first : later).ToJsonString(), queens.ToJsonString());
+        Assert.Equal(questions == 1 ? first : later, string.Join(',', queens.Select(queen => queen.State)));
     }
 
-    private static JsonArray Queens(string states) => new([.. states.Split(',').Select(state => new JsonObject { ["state"] = state })]);
+    private static QueenRow[] Queens(string states) => [.. states.Split(',').Select(state => new QueenRow("", state, []))];
 
     /// <summary>Each question takes a quarter of the longest wait.</summary>
     private sealed class QuestionClock : TimeProvider

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json.Nodes;
 using Hive.Api.Authorization;
 using Hive.Api.Callers;
 using Hive.Api.Http;
@@ -30,34 +29,32 @@ internal sealed class QueensEndpoint(IQueen queen, QueenProbe probe, Authorizer 
         QueenStatus status = queen.Status;
         StoreSnapshot state = queen.Store.Snapshot();
         bool isFull = status.IsSpaceLow || status.Space.Level >= SpaceLevel.Full;
-        var answer = new JsonObject
-        {
-            ["verdict"] = QuorumVerdict.Of(seen, isFull, status.DifferingMembers > 0).ToJson(),
-            // A member that is cut off has an old state, even if the others have a majority.
-            ["isCurrent"] = !status.Leader.IsNone && !queen.Alarm.Stall.IsOutdated,
-            ["lastChange"] = state.StampOf(state.Revision)?.Wall.ToDateTime()
-                .ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture),
-        };
+        // A member that is cut off has an old state, even if the others have a majority.
+        bool isCurrent = !status.Leader.IsNone && !queen.Alarm.Stall.IsOutdated;
+        string? lastChange = state.StampOf(state.Revision)?.Wall.ToDateTime()
+            .ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
+        var answer = new QueensAnswer(QuorumVerdict.Of(seen, isFull, status.DifferingMembers > 0), isCurrent, lastChange);
         if (authorizer.Decide(request.User, AccessRequest.ForPath("get", Queens)).Allowed)
         {
-            answer["revision"] = status.Revision.Value;
-            answer["term"] = status.Term.Value;
-            answer["store"] = new JsonObject { ["used"] = status.Space.Used, ["quota"] = status.Space.Quota };
-            answer["queens"] = new JsonArray([.. members.Select(member => Describe(member, seen, status))]);
+            answer = answer with
+            {
+                Revision = status.Revision.Value,
+                Term = status.Term.Value,
+                Store = new(status.Space.Used, status.Space.Quota),
+                Queens = [.. members.Select(member => Describe(member, seen, status))],
+            };
         }
-        await request.AnswerLineAsync(200, answer);
+        await request.AnswerLineAsync(200, answer.ToJson());
         return true;
     }
 
-    private static JsonObject Describe(ProbedQueen probed, QueenSighting[] all, QueenStatus status) => new()
-    {
-        ["name"] = probed.Member.Name,
-        ["address"] = probed.Member.ClientUrls.IsDefaultOrEmpty ? "" : probed.Member.ClientUrls[0],
-        ["role"] = probed.Member.Id == status.Leader ? "leader" : probed.Member.IsLearner ? "learner" : "follower",
-        ["state"] = probed.Seen.State,
-        ["answers"] = probed.Seen.Answers,
-        ["lag"] = probed.Seen.LagAmong(all),
-        ["problem"] = probed.Problem,
-        ["isSelf"] = probed.Member.Id == status.Self,
-    };
+    private static ListedQueen Describe(ProbedQueen probed, QueenSighting[] all, QueenStatus status) => new(
+        probed.Member.Name,
+        Address: probed.Member.ClientUrls.IsDefaultOrEmpty ? "" : probed.Member.ClientUrls[0],
+        Role: probed.Member.Id == status.Leader ? "leader" : probed.Member.IsLearner ? "learner" : "follower",
+        probed.Seen.State,
+        probed.Seen.Answers,
+        probed.Seen.LagAmong(all),
+        probed.Problem,
+        IsSelf: probed.Member.Id == status.Self);
 }

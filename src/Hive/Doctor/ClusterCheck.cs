@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Commands.Health;
@@ -11,7 +10,7 @@ internal sealed class ClusterCheck : ICheck
     public async Task<IReadOnlyList<Finding>> LookAsync(Patient patient, CancellationToken cancellation)
     {
         if (patient.Profile is not { } profile) return [];
-        JsonArray queens = await StatusCommand.QueensAsync(profile, cancellation);
+        QueenRow[] queens = await StatusCommand.QueensAsync(profile, cancellation);
         bool isStoreOnly = profile.Queens.Count == 0;
         StoreReport? store = StoreReport.Of(queens);
         List<Finding> findings = store is null ? [] : [store.Judge()];

@@ -149,12 +149,9 @@ internal sealed class LocalCluster : IAsyncDisposable
     /// <summary>Name of the leader, as reported by the queens.</summary>
     public async Task<string?> LeaderAsync(CancellationToken cancellation)
     {
-        JsonArray queens = await StatusCommand.QueensAsync(Profile, cancellation);
-        for (int i = 0; i < queens.Count; i++)
-        {
-            if ((string?)queens[i]?["state"] == "leader") return Cluster.Queens[i].Name;
-        }
-        return null;
+        QueenRow[] queens = await StatusCommand.QueensAsync(Profile, cancellation);
+        int leader = Array.FindIndex(queens, queen => queen.Leads);
+        return leader < 0 ? null : Cluster.Queens[leader].Name;
     }
 
     /// <summary>Waits until a restarted process works again. False if it ended before.</summary>

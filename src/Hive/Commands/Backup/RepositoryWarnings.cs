@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Hive.Backups;
 using Hive.Client.Connections;
 using Hive.Commands.Health;
@@ -37,7 +36,7 @@ internal static class RepositoryWarnings
 
     private static async Task<RepositoryFacts?> AskAsync(ClientProfile profile, CancellationToken cancellation)
     {
-        JsonArray queens = await StatusCommand.QueensAsync(profile, cancellation);
+        QueenRow[] queens = await StatusCommand.QueensAsync(profile, cancellation);
         return (await BackupReport.ReadAsync(profile, queens, cancellation)).Repository;
     }
 }

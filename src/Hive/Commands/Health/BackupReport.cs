@@ -8,10 +8,8 @@ namespace Hive.Commands.Health;
 
 /// <summary>The age of snapshots and backups, for <c>hive status</c> and <c>hive doctor</c>.</summary>
 /// <param name="queens">See <see cref="StatusCommand.QueensAsync"/>.</param>
-internal sealed class BackupReport(JsonArray queens, BackupRecords? records)
+internal sealed class BackupReport(QueenRow[] queens, BackupRecords? records)
 {
-    private const string Figures = "backups", Sight = "repository";
-
     /// <summary>One queen's figures. <c>hive status -o json</c> prints them under the names of their metrics.</summary>
     public static JsonObject FiguresOf(MemberReport report)
     {
@@ -28,7 +26,10 @@ internal sealed class BackupReport(JsonArray queens, BackupRecords? records)
             Add(BackupKeeper.IntervalMetric, backups.IntervalSeconds);
             Add(BackupKeeper.VerifiedMetric, backups.VerifiedAgeSeconds);
             Add(BackupKeeper.DamagedMetric, backups.IsDamaged ? 1 : 0);
-            if (backups.Sight is { } sight) figures[Sight] = new JsonObject { ["backup"] = sight.Backup, ["problem"] = sight.Problem };
+            if (backups.Sight is { } sight)
+            {
+                figures["repository"] = new JsonObject { ["backup"] = sight.Backup, ["problem"] = sight.Problem };
+            }
         }
         return figures;
 
@@ -38,15 +39,15 @@ internal sealed class BackupReport(JsonArray queens, BackupRecords? records)
         }
     }
 
-    public static async Task<BackupReport> ReadAsync(ClientProfile profile, JsonArray queens, CancellationToken cancellation)
+    public static async Task<BackupReport> ReadAsync(ClientProfile profile, QueenRow[] queens, CancellationToken cancellation)
     {
         var report = new BackupReport(queens, null);
-        JsonNode? leader = queens.FirstOrDefault(queen => (string?)queen?["state"] == "leader");
-        if (leader is null || report.Least(BackupKeeper.IntervalMetric) is null) return report;
-        using var client = EtcdClient.Connect(profile with { Etcd = [(string)leader["address"]!, .. profile.Etcd] });
+        QueenRow? leader = queens.FirstOrDefault(queen => queen.Leads);
+        if (leader is null || report.Interval is null) return report;
+        using var client = EtcdClient.Connect(profile with { Etcd = [leader.Address, .. profile.Etcd] });
         // A queen that the profile lacks may be the one that has the folder.
-        ClientProfile asked = profile with { Etcd = [.. queens.Select(queen => $"{queen?["address"]}")] };
-        (JsonArray all, _) = await StatusCommand.WithNewQueensAsync(asked, queens, cancellation);
+        ClientProfile asked = profile with { Etcd = [.. queens.Select(queen => queen.Address)] };
+        (QueenRow[] all, _) = await StatusCommand.WithNewQueensAsync(asked, queens, cancellation);
         return new BackupReport(all, await BackupRecords.ReadAsync(client, null, cancellation));
     }
 
@@ -55,10 +56,10 @@ internal sealed class BackupReport(JsonArray queens, BackupRecords? records)
     {
         SnapshotFacts[] snapshots =
         [
-            .. from queen in queens.OfType<JsonNode>()
-               let failed = (long?)queen[Figures]?[SnapshotKeeper.FailedMetric]
-               where failed is not null
-               select new SnapshotFacts($"{queen["address"]}", (long?)queen[Figures]?[SnapshotKeeper.AgeMetric], failed > 0),
+            .. from queen in queens
+               let report = queen.Report.Snapshots
+               where report is not null
+               select new SnapshotFacts(queen.Address, report.AgeSeconds, report.HasFailed),
         ];
         if (Vitals.OfSnapshots(snapshots) is { } kept) yield return Finding.Of("snapshots", kept);
         foreach (Vital vital in Vitals.OfBackups(Facts(), snapshots.Length > 0 && !isStoreOnly)) yield return Finding.Of("backups", vital);
@@ -66,29 +67,36 @@ internal sealed class BackupReport(JsonArray queens, BackupRecords? records)
 
     public JsonObject ToJson() => new()
     {
-        ["snapshotAgeSeconds"] = Least(SnapshotKeeper.AgeMetric),
-        ["backupAgeSeconds"] = Least(BackupKeeper.AgeMetric),
+        ["snapshotAgeSeconds"] = queens.Min(queen => queen.Report.Snapshots?.AgeSeconds),
+        ["backupAgeSeconds"] = Age,
         ["running"] = records?.Step,
         ["problem"] = records?.Problem ?? Damage ?? records?.Verification.Problem,
         ["claimsLeftOut"] = records?.Status.LeftOut,
         ["damage"] = Damage,
         ["repositoryTroubles"] = new JsonArray([.. (Repository?.Judge() ?? []).Select(trouble => (JsonNode)trouble.Found)]),
-        ["verifiedAgeSeconds"] = Least(BackupKeeper.VerifiedMetric),
+        ["verifiedAgeSeconds"] = VerifiedAge,
         ["warnings"] = new JsonArray([.. (records?.Status.Warnings() ?? []).Select(warning => (JsonNode)warning.Found)]),
     };
 
     /// <summary>Null until a backup is stored, and without a leader.</summary>
     public RepositoryFacts? Repository => Facts()?.Repository;
 
+    private long? Interval => queens.Min(queen => queen.Report.Backups?.IntervalSeconds);
+
+    /// <summary>A wrong clock only makes an age larger, so the least one is the best.</summary>
+    private long? Age => queens.Min(queen => queen.Report.Backups?.AgeSeconds);
+
+    private long? VerifiedAge => queens.Min(queen => queen.Report.Backups?.VerifiedAgeSeconds);
+
     /// <summary>Without a leader, only the queens' reports can be read.</summary>
-    private string? Damage => records is null && Least(BackupKeeper.DamagedMetric) > 0
+    private string? Damage => records is null && queens.Min(queen => queen.Report.Backups?.IsDamaged) == true
         ? "the log of a queen says why"
         : records?.Damage?.Problem;
 
     private BackupHealth? Facts()
     {
-        if (Least(BackupKeeper.IntervalMetric) is not { } interval) return null;
-        var ages = new BackupHealth(interval, Least(BackupKeeper.AgeMetric), Least(BackupKeeper.VerifiedMetric));
+        if (Interval is not { } interval) return null;
+        var ages = new BackupHealth(interval, Age, VerifiedAge);
         if (records is not null) return WithSights(records.Complete(ages));
         return Damage is { } damage ? ages with { Damage = (RepositoryDamage.Describe(damage), RepositoryDamage.Advice) } : ages;
     }
@@ -96,13 +104,7 @@ internal sealed class BackupReport(JsonArray queens, BackupRecords? records)
     private BackupHealth WithSights(BackupHealth health)
     {
         if (health.Repository is not { } repository) return health;
-        RepositorySight?[] sights = [.. queens.Select(queen => queen?[Figures]).OfType<JsonNode>().Select(SightOf)];
-        return health with { Repository = repository with { Sights = sights, SilentQueens = queens.Count - sights.Length } };
-
-        static RepositorySight? SightOf(JsonNode figures) =>
-            figures[Sight] is { } sight ? new($"{sight["backup"]}", (string?)sight["problem"]) : null;
+        RepositorySight?[] sights = [.. queens.Where(queen => queen.Status is not null).Select(queen => queen.Report.Backups?.Sight)];
+        return health with { Repository = repository with { Sights = sights, SilentQueens = queens.Length - sights.Length } };
     }
-
-    /// <summary>A wrong clock only makes an age larger, so the least one is the best.</summary>
-    private long? Least(string metric) => queens.Min(queen => (long?)queen?[Figures]?[metric]);
 }

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Hive.Features.Queens;
 
 namespace Hive.Commands.Health;
@@ -12,9 +11,9 @@ internal static class ElectionWait
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Asks the queens again while a majority answers and has no leader, or two. Returns the last answers.</summary>
-    public static async Task<JsonArray> AskAsync(Func<Task<JsonArray>> ask, TimeProvider time, CancellationToken cancellation)
+    public static async Task<QueenRow[]> AskAsync(Func<Task<QueenRow[]>> ask, TimeProvider time, CancellationToken cancellation)
     {
-        JsonArray queens = await ask();
+        QueenRow[] queens = await ask();
         // The wait begins here, because a silent queen makes the first question take longer than an election.
         long start = time.GetTimestamp();
         while (MayBeElecting(queens) && time.GetElapsedTime(start) < Longest)
@@ -25,11 +24,11 @@ internal static class ElectionWait
         return queens;
     }
 
-    private static bool MayBeElecting(JsonArray queens)
+    private static bool MayBeElecting(QueenRow[] queens)
     {
-        string[] states = [.. queens.Select(queen => $"{queen?["state"]}")];
+        string[] states = [.. queens.Select(queen => queen.State)];
         int answering = states.Count(state => state != QueenSighting.NotAnswering);
-        bool mayBeHandingOver = queens.Count(StatusSummary.Leads) > 1;
+        bool mayBeHandingOver = queens.Count(queen => queen.Leads) > 1;
         return mayBeHandingOver || (answering > states.Length / 2 && states.Contains(QueenSighting.NoLeader));
     }
 }

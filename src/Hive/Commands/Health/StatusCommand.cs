@@ -1,12 +1,10 @@
 using System.CommandLine;
-using System.Globalization;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Etcd;
 using Hive.Client.Kubernetes;
 using Hive.Context;
 using Hive.Features.Queens;
-using Hive.Objects.Yaml;
 using Hive.Terminal;
 
 namespace Hive.Commands.Health;
@@ -26,11 +24,9 @@ internal static class StatusCommand
     /// <summary>The time that the other queens have after a majority has answered.</summary>
     private static readonly TimeSpan Straggling = TimeSpan.FromSeconds(3);
 
-    private const string Differs = "DIFFERS", SlowWrite = "slowWriteMilliseconds";
-
     /// <summary>The queens may be well, and only refuse this client.</summary>
-    private static string WhyUnknown(JsonArray queens) =>
-        queens.Any(queen => queen?["id"] is not null) ? "without a majority" : "until a queen answers this client";
+    private static string WhyUnknown(QueenRow[] queens) =>
+        queens.Any(queen => queen.Status is not null) ? "without a majority" : "until a queen answers this client";
 
     public static Command Create()
     {
@@ -39,13 +35,13 @@ internal static class StatusCommand
         command.SetAction((parsed, cancellation) => CommandContext.RunOnStoreAsync(parsed, async context =>
         {
             OutputForm chosen = Output.ParseForm(parsed.GetValue(form) ?? "table");
-            JsonArray known =
+            QueenRow[] known =
                 await ElectionWait.AskAsync(() => QueensAsync(context.Settings, cancellation), TimeProvider.System, cancellation);
-            (JsonArray queens, IReadOnlyList<EtcdMember> members) = await WithNewQueensAsync(context.Settings, known, cancellation);
+            (QueenRow[] queens, IReadOnlyList<EtcdMember> members) = await WithNewQueensAsync(context.Settings, known, cancellation);
             StoreReport? store = StoreReport.Of(queens);
-            QuorumVerdict verdict =
-                StatusSummary.Judge(queens, members, store is { IsFull: true }, queens.Any(q => (string?)q?["digest"] == Differs));
-            if (!context.IsStoreOnly && !queens.Any(q => q?["id"] is not null))
+            queens = StatusSummary.WithNamesAndLags(queens, members);
+            QuorumVerdict verdict = StatusSummary.Judge(queens, members, store is { IsFull: true });
+            if (!context.IsStoreOnly && queens.All(queen => queen.Status is null))
             {
                 (queens, verdict) = await AsToldAsync(context, cancellation) ?? (queens, verdict);
             }
@@ -58,13 +54,11 @@ internal static class StatusCommand
             {
                 ["healthy"] = healthy,
                 ["verdict"] = verdict.ToJson(),
-                ["queens"] = queens,
+                ["queens"] = new JsonArray([.. queens.Select(queen => queen.ToJson())]),
                 ["drones"] = drones,
                 ["backups"] = backups.ToJson(),
             };
-            if (chosen == OutputForm.Json) Output.Lines(Output.Json(all));
-            else if (chosen == OutputForm.Yaml) Console.Write(YamlWriter.Write(all));
-            else
+            if (!Output.TryWrite(chosen, all))
             {
                 Console.WriteLine(verdict.Text);
                 Console.WriteLine();
@@ -94,45 +88,42 @@ internal static class StatusCommand
     /// Asks a queen's Kubernetes API, because only administrators may use the etcd ports, and a
     /// kubeconfig does not name them. Null if no queen tells.
     /// </summary>
-    private static async Task<(JsonArray, QuorumVerdict)?> AsToldAsync(CommandContext context, CancellationToken cancellation)
+    private static async Task<(QueenRow[], QuorumVerdict)?> AsToldAsync(CommandContext context, CancellationToken cancellation)
     {
         ApiAnswer told = await context.Client.GetAsync("/hive/v1/verdict", cancellation);
-        if (!told.Ok || told.Body?["verdict"] is not { } verdict)
+        var answer = QueensAnswer.Read(told.Body);
+        if (!told.Ok || answer.Verdict is null)
         {
             if (context.Settings.Etcd.Count > 0) return null;
             await Console.Error.WriteLineAsync($"hive: {context.ProfileFile} does not name the queens' etcd ports; use --profile FILE");
             return ([], new QuorumVerdict(QuorumVerdict.Down, $"The state of the queens is unknown: {told.Message}"));
         }
-        IEnumerable<JsonNode> queens = (told.Body["queens"] as JsonArray ?? []).Select(queen => new JsonObject
-        {
-            ["name"] = $"{queen?["name"]}",
-            ["address"] = $"{queen?["address"]}",
-            ["state"] = $"{queen?["state"]}",
-            ["lag"] = (long?)queen?["lag"],
-            ["problems"] = $"{queen?["problem"]}" is { Length: > 0 } problem ? new JsonArray((JsonNode)problem) : [],
-        });
-        return (new JsonArray([.. queens]), new QuorumVerdict($"{verdict["level"]}", $"{verdict["text"]}"));
+        return ([.. (answer.Queens ?? []).Select(QueenRow.Of)], answer.Verdict);
     }
 
-    private static void PrintQueens(JsonArray queens, bool isDown)
+    private static void PrintQueens(QueenRow[] queens, bool isDown)
     {
-        if (queens.Count == 0)
+        if (queens.Length == 0)
         {
             Console.WriteLine(isDown ? "An administrator's `hive status` names the queens." : "You may not see the single queens.");
             return;
         }
         Output.Columns(Console.Out, ["QUEEN", "ADDRESS", "STATE", "LAG", "TERM", "APPLIED", "REVISION", "SIZE", "STATE DIGEST", "VERSION"],
-            [.. queens.Select(q => (string[])[.. Row(q, "name", "address", "state", "lag", "term", "applied", "revision"),
-                StatusSummary.Size($"{q?["size"]}"), .. Row(q, "digest", "version")])]);
-        foreach (JsonNode? queen in queens)
+            [.. queens.Select(Cells)]);
+        foreach (QueenRow queen in queens)
         {
-            foreach (JsonNode? problem in queen?["problems"] as JsonArray ?? [])
-            {
-                Console.WriteLine($"{queen!["name"]} {queen["address"]}: {problem}".TrimStart());
-            }
-            if (queen is null || (long?)queen[SlowWrite] is not (> 0 and var wait)) continue;
-            Console.WriteLine(new Diagnoses.SlowDiskFacts($"{queen["name"] ?? queen["address"]}", wait).Judge().Found);
+            foreach (string problem in queen.Problems) Console.WriteLine($"{queen.Name} {queen.Address}: {problem}".TrimStart());
+            if (queen.Report.SlowWriteMilliseconds is not (> 0 and var wait)) continue;
+            Console.WriteLine(new Diagnoses.SlowDiskFacts(queen.Name ?? queen.Address, wait).Judge().Found);
         }
+    }
+
+    private static string[] Cells(QueenRow queen)
+    {
+        string[] figures = queen.Status is { } status
+            ? [status.Term, status.Applied, status.Revision, StatusSummary.Size(status.Size), status.Digest, status.Version]
+            : ["", "", "", "", "", ""];
+        return [queen.Name ?? "", queen.Address, queen.State, $"{queen.Lag}", .. figures];
     }
 
     private static async Task PrintWorkloadsAsync(KubernetesClient client, bool knowsStore, CancellationToken cancellation)
@@ -179,43 +170,41 @@ internal static class StatusCommand
     }
 
     /// <summary>Asks the queens of the client profile separately and in parallel.</summary>
-    public static async Task<JsonArray> QueensAsync(ClientProfile profile, CancellationToken cancellation)
+    public static async Task<QueenRow[]> QueensAsync(ClientProfile profile, CancellationToken cancellation)
     {
         using var late = new CancellationTokenSource();
-        Task<JsonObject>[] asked = [.. profile.Etcd.Select(address => QueenAsync(profile, address, late.Token, cancellation))];
+        Task<QueenRow>[] asked = [.. profile.Etcd.Select(address => QueenAsync(profile, address, late.Token, cancellation))];
         int answers = 0;
-        await foreach (Task<JsonObject> one in Task.WhenEach(asked))
+        await foreach (Task<QueenRow> one in Task.WhenEach(asked))
         {
-            if ((await one)["id"] is null) continue;
+            if ((await one).Status is null) continue;
             answers++;
             if (answers == (asked.Length / 2) + 1) late.CancelAfter(Straggling);
         }
-        return new JsonArray([.. await Task.WhenAll(asked)]);
+        return await Task.WhenAll(asked);
     }
 
     /// <summary>Adds the queens that joined after the client profile was written.</summary>
-    public static async Task<(JsonArray Queens, IReadOnlyList<EtcdMember> Members)> WithNewQueensAsync(
-        ClientProfile profile, JsonArray known, CancellationToken cancellation)
+    public static async Task<(QueenRow[] Queens, IReadOnlyList<EtcdMember> Members)> WithNewQueensAsync(
+        ClientProfile profile, QueenRow[] known, CancellationToken cancellation)
     {
-        JsonNode? serving = known.Where(queen => queen?["id"] is not null && (string?)queen["state"] != "rebuilding")
-            .MaxBy(queen => long.TryParse((string?)queen!["applied"], CultureInfo.InvariantCulture, out long applied) ? applied : 0);
+        QueenRow? serving = known.Where(queen => queen.Status is not null && queen.State != "rebuilding")
+            .MaxBy(queen => queen.Applied ?? 0);
         if (serving is null) return (known, []);
-        using var client = new EtcdClient(new QueenPool([new Uri((string)serving["address"]!)], profile.LoadCredentials(),
-            timeout: TimeSpan.Zero));
+        using var client = new EtcdClient(new QueenPool([new Uri(serving.Address)], profile.LoadCredentials(), timeout: TimeSpan.Zero));
         EtcdMembersAnswer answer = await client.KnownMembersAsync(cancellation);
         string[] added =
         [
-            .. answer.Members.Where(
-                member => !known.Any(queen => (string?)queen?["id"] == member.Id.ToString(CultureInfo.InvariantCulture)))
+            .. answer.Members.Where(member => !known.Any(queen => queen.HasId(member.Id)))
                 .Select(member => member.ClientUrls.FirstOrDefault() ?? "")
                 .Where(address => address.Length > 0 && !profile.Etcd.Contains(address)),
         ];
-        JsonArray others = await QueensAsync(profile with { Etcd = added }, cancellation);
-        return (new JsonArray([.. known.Concat(others).Select(queen => queen!.DeepClone())]), answer.Members);
+        QueenRow[] others = await QueensAsync(profile with { Etcd = added }, cancellation);
+        return ([.. known, .. others], answer.Members);
     }
 
     /// <summary>The status of one queen. Its state is <c>not answering</c> if there is no answer.</summary>
-    private static async Task<JsonObject> QueenAsync(
+    private static async Task<QueenRow> QueenAsync(
         ClientProfile profile, string address, CancellationToken late, CancellationToken cancellation)
     {
         using var client = new EtcdClient(new QueenPool([new Uri(address)], profile.LoadCredentials(), timeout: TimeSpan.Zero));
@@ -224,52 +213,26 @@ internal static class StatusCommand
         try
         {
             (JsonObject? status, string? error) = await client.StatusAsync(limit.Token);
-            if (status is null || error is not null) return NotAnswering(address, error ?? "the answer is empty");
+            if (status is null || error is not null) return QueenRow.NotAnswering(address, error ?? "the answer is empty");
             string self = $"{status["header"]?["member_id"]}", leader = $"{status["leader"]}";
             MemberReport report = await client.ReportAsync(limit.Token) ?? MemberReport.Empty;
             bool isLearner = (bool?)status["isLearner"] == true;
             string[] errors = [.. (status["errors"] as JsonArray ?? []).Select(e => $"{e}")];
-            return new JsonObject
-            {
-                ["address"] = address,
-                ["id"] = self,
-                ["state"] = QueenSighting.StateOf(leader is not ("" or "0"), leader == self, isLearner, report),
-                ["term"] = $"{status["raftTerm"] ?? status["raft_term"]}",
-                ["applied"] = $"{status["raftAppliedIndex"] ?? status["raft_applied_index"]}",
-                ["revision"] = $"{status["header"]?["revision"]}",
-                ["size"] = $"{status["dbSize"] ?? status["db_size"]}",
-                ["version"] = $"{await client.ReleaseAsync(limit.Token)}",
-                ["digest"] = Digest(report.Digest),
-                [SlowWrite] = report.SlowWriteMilliseconds,
-                [StatusSummary.SeesCopy] = report.SeesCopy,
-                [StatusSummary.RefusesPeer] = report.RefusesPeer,
-                [StatusSummary.SeesRivalHistory] = report.SeesRivalHistory,
-                [StatusSummary.KeepsDivergedFiles] = report.KeepsDivergedFiles,
-                ["store"] = StoreReport.FiguresOf(report),
-                ["backups"] = BackupReport.FiguresOf(report),
-                ["problems"] = new JsonArray([.. errors.Select(e => (JsonNode)e)]),
-            };
+            var told = new MemberStatus(
+                self,
+                Term: $"{status["raftTerm"] ?? status["raft_term"]}",
+                Applied: $"{status["raftAppliedIndex"] ?? status["raft_applied_index"]}",
+                Revision: $"{status["header"]?["revision"]}",
+                Size: $"{status["dbSize"] ?? status["db_size"]}",
+                Version: $"{await client.ReleaseAsync(limit.Token)}");
+            string state = QueenSighting.StateOf(leader is not ("" or "0"), leader == self, isLearner, report);
+            return new QueenRow(address, state, errors, told with { Report = report });
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return NotAnswering(address, "no answer in time: the machine cannot be reached, or it is overloaded");
+            return QueenRow.NotAnswering(address, "no answer in time: the machine cannot be reached, or it is overloaded");
         }
     }
-
-    private static JsonObject NotAnswering(string address, string problem) => new()
-    {
-        ["address"] = address,
-        ["state"] = "not answering",
-        ["problems"] = new JsonArray((JsonNode)problem),
-    };
-
-    /// <summary>Describes the result of comparing the queens' states, as reported by one of them.</summary>
-    private static string Digest(DigestReport? digest) => digest switch
-    {
-        { Differs: true } => Differs,
-        { EqualMembers: >= 2 } => $"equal on {digest.EqualMembers} at {digest.EqualAt}",
-        _ => "not compared yet",
-    };
 
     private static JsonArray Drones(ApiAnswer? nodes) =>
         new([.. (nodes?.Body?["items"] as JsonArray ?? []).Select(node => (JsonNode)new JsonObject

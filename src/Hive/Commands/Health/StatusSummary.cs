@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json.Nodes;
 using Hive.Client.Etcd;
 using Hive.Client.Kubernetes;
 using Hive.Features.Queens;
@@ -10,42 +9,40 @@ namespace Hive.Commands.Health;
 /// <summary>The sentences of <c>hive status</c>: the verdict and the history.</summary>
 internal static class StatusSummary
 {
-    /// <summary>Fields of a queen's row.</summary>
-    public const string SeesCopy = "seesCopy", KeepsDivergedFiles = "keepsDivergedFiles";
-    public const string RefusesPeer = "refusesPeer", SeesRivalHistory = "seesRivalHistory";
-
-    /// <summary>Adds name and lag to each queen, and returns the verdict.</summary>
-    /// <param name="members">Empty if no queen has told them. The addresses of the profile then count.</param>
-    public static QuorumVerdict Judge(JsonArray queens, IReadOnlyList<EtcdMember> members, bool isStoreFull, bool statesDiffer)
+    public static QueenRow[] WithNamesAndLags(QueenRow[] queens, IReadOnlyList<EtcdMember> members)
     {
-        JsonObject[] rows = [.. queens.OfType<JsonObject>()];
-        QueenSighting[] answered = [.. rows.Select(row => SightingOf(row, null))];
-        foreach ((JsonObject row, QueenSighting seen) in rows.Zip(answered))
+        QueenSighting[] answered = [.. queens.Select(row => SightingOf(row, null))];
+        return [.. queens.Zip(answered, (row, seen) => row with
         {
-            row["name"] = members.FirstOrDefault(member => Is(row, member))?.Name;
-            row["lag"] = seen.LagAmong(answered);
-        }
-        QueenSighting[] ofMembers = [.. members.Select(member => SightingOf(rows.FirstOrDefault(row => Is(row, member)), member))];
+            Name = members.FirstOrDefault(member => Is(row, member))?.Name,
+            Lag = seen.LagAmong(answered),
+        })];
+    }
+
+    /// <param name="members">Empty if no queen has told them. The addresses of the profile then count.</param>
+    public static QuorumVerdict Judge(QueenRow[] queens, IReadOnlyList<EtcdMember> members, bool isStoreFull)
+    {
+        bool statesDiffer = queens.Any(row => row.Report.Digest is { Differs: true });
+        if (members.Count == 0) return QuorumVerdict.Of([.. queens.Select(row => SightingOf(row, null))], isStoreFull, statesDiffer);
+        IEnumerable<QueenSighting> ofMembers = members.Select(member => SightingOf(queens.FirstOrDefault(row => Is(row, member)), member));
         // A leader that these members do not list is part of no majority, but it must not go unnoticed.
-        IEnumerable<QueenSighting> otherLeaders = rows
-            .Where(row => Leads(row) && !members.Any(member => Is(row, member)))
+        IEnumerable<QueenSighting> otherLeaders = queens
+            .Where(row => row.Leads && !members.Any(member => Is(row, member)))
             .Select(row => SightingOf(row, null) with { IsLearner = true });
-        return QuorumVerdict.Of(members.Count > 0 ? [.. ofMembers, .. otherLeaders] : answered, isStoreFull, statesDiffer);
+        return QuorumVerdict.Of([.. ofMembers, .. otherLeaders], isStoreFull, statesDiffer);
     }
 
     /// <summary>Names the way on if the queens have no leader, or several. Returns null otherwise.</summary>
-    public static string? Advise(QuorumVerdict verdict, JsonArray queens)
+    public static string? Advise(QuorumVerdict verdict, QueenRow[] queens)
     {
-        if (queens.Count(Leads) > 1)
+        if (queens.Count(queen => queen.Leads) > 1)
         {
             return "A machine may have been restored from a snapshot. "
                 + "Stop all queens, and run `hive recover` on one whose machine was not restored.";
         }
-        bool isDown = verdict.Level == QuorumVerdict.Down && queens.Count > 0;
+        bool isDown = verdict.Level == QuorumVerdict.Down && queens.Length > 0;
         return isDown ? "If a majority of the queens is gone for good, `hive recover` continues the cluster from one queen." : null;
     }
-
-    public static bool Leads(JsonNode? row) => (string?)row?["state"] == QueenSighting.Leader;
 
     public static string Size(string bytes) => !long.TryParse(bytes, CultureInfo.InvariantCulture, out long size) ? "" : size switch
     {
@@ -68,17 +65,19 @@ internal static class StatusSummary
         return $"history: reaches back {length}, to {MomentText.Show(oldest)}{note}";
     }
 
-    private static bool Is(JsonObject row, EtcdMember member) => row["id"] is { } id
-        ? $"{id}" == member.Id.ToString(CultureInfo.InvariantCulture)
-        : member.ClientUrls.Contains($"{row["address"]}");
+    private static bool Is(QueenRow row, EtcdMember member) =>
+        row.Status is null ? member.ClientUrls.Contains(row.Address) : row.HasId(member.Id);
 
-    private static QueenSighting SightingOf(JsonObject? row, EtcdMember? member) => new(
-        member?.Name ?? "", (string?)row?["state"] ?? QueenSighting.NotAnswering, member?.IsLearner ?? (string?)row?["state"] == "learner",
-        long.TryParse((string?)row?["applied"], CultureInfo.InvariantCulture, out long applied) ? applied : null)
+    private static QueenSighting SightingOf(QueenRow? row, EtcdMember? member)
     {
-        SeesCopy = (bool?)row?[SeesCopy] == true,
-        RefusesPeer = (bool?)row?[RefusesPeer] == true,
-        SeesRivalHistory = (bool?)row?[SeesRivalHistory] == true,
-        KeepsDivergedFiles = (bool?)row?[KeepsDivergedFiles] == true,
-    };
+        MemberReport report = row?.Report ?? MemberReport.Empty;
+        bool isLearner = member?.IsLearner ?? row?.State == "learner";
+        return new(member?.Name ?? "", row?.State ?? QueenSighting.NotAnswering, isLearner, row?.Applied)
+        {
+            SeesCopy = report.SeesCopy,
+            RefusesPeer = report.RefusesPeer,
+            SeesRivalHistory = report.SeesRivalHistory,
+            KeepsDivergedFiles = report.KeepsDivergedFiles,
+        };
+    }
 }

@@ -16,7 +16,8 @@ internal sealed record StoreReport(StoreSpace Space)
         report.Store is { Quota: > 0 } store ? new JsonObject { ["used"] = store.Used, ["quota"] = store.Quota } : null;
 
     /// <summary>The report of the queen whose store is fullest. Null if none has a quota.</summary>
-    public static StoreReport? Of(JsonArray queens) => queens.Select(queen => queen?["store"]).OfType<JsonObject>()
-        .Select(store => new StoreReport(new StoreSpace((long)store["used"]!, 0, (long)store["quota"]!)))
+    public static StoreReport? Of(QueenRow[] queens) => queens.Select(queen => queen.Report.Store).OfType<QuotaReport>()
+        .Where(store => store.Quota > 0)
+        .Select(store => new StoreReport(new StoreSpace(store.Used, 0, store.Quota)))
         .MaxBy(report => (double)report.Space.Used / report.Space.Quota);
 }

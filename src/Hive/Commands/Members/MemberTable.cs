@@ -14,9 +14,9 @@ internal sealed class MemberTable
 {
     private const string NotStarted = "not started", NotAnswering = "not answering";
 
-    private readonly IReadOnlyList<(EtcdMember Member, JsonObject? Status)> _rows;
+    private readonly IReadOnlyList<(EtcdMember Member, QueenRow? Status)> _rows;
 
-    private MemberTable(IReadOnlyList<(EtcdMember, JsonObject?)> rows) => _rows = rows;
+    private MemberTable(IReadOnlyList<(EtcdMember, QueenRow?)> rows) => _rows = rows;
 
     /// <summary>Reads the list of members, then the status of all of them in parallel.</summary>
     /// <param name="entered">Returns the queens of the cluster file. Called only if a member has
@@ -35,8 +35,8 @@ internal sealed class MemberTable
         EtcdMember[] members = [.. answer.Members.Select(
             m => m.Name.Length > 0 ? m : m with { Name = queens.FirstOrDefault(q => q.Id.Value == m.Id)?.Name ?? "" })];
         string[] addresses = [.. members.SelectMany(m => m.ClientUrls.Take(1))];
-        JsonArray told = await StatusCommand.QueensAsync(profile with { Etcd = addresses }, cancellation);
-        JsonObject?[] states = [.. members.Select(m => m.ClientUrls is [var url, ..] ? told[addresses.IndexOf(url)] as JsonObject : null)];
+        QueenRow[] told = await StatusCommand.QueensAsync(profile with { Etcd = addresses }, cancellation);
+        QueenRow?[] states = [.. members.Select(m => m.ClientUrls is [var url, ..] ? told[addresses.IndexOf(url)] : null)];
         return new MemberTable([.. members.Zip(states).OrderBy(m => m.First.Name, StringComparer.Ordinal).ThenBy(m => m.First.Id)]);
     }
 
@@ -59,47 +59,45 @@ internal sealed class MemberTable
     /// <summary>The state: leader, follower, learner, not started, or not answering.</summary>
     public string StateOf(ulong id)
     {
-        (EtcdMember member, JsonObject? status) = Row(id);
+        (EtcdMember member, QueenRow? status) = Row(id);
         if (status is null) return NotStarted;
-        string state = (string?)status["state"] ?? NotAnswering;
-        return member.IsLearner && state == "follower" ? "learner" : state;
+        return member.IsLearner && status.State == "follower" ? "learner" : status.State;
     }
 
     public bool Answers(ulong id) => StateOf(id) is not (NotStarted or NotAnswering);
 
     /// <summary>Index of the last entry that the member has applied. Null if it does not report it.</summary>
-    public long? AppliedBy(ulong id) => long.TryParse((string?)Row(id).Status?["applied"], NumberStyles.None, CultureInfo.InvariantCulture,
-        out long applied) ? applied : null;
+    public long? AppliedBy(ulong id) => Row(id).Status?.Applied;
 
     /// <summary>The highest applied index of all members.</summary>
     public long Furthest => _rows.Max(r => AppliedBy(r.Member.Id) ?? 0);
 
     public JsonArray ToJson() => new([.. _rows.Select(r => (JsonNode)ToJson(r.Member))]);
 
-    public void Print(TextWriter output) => Output.Columns(
-        output, ["ID", "NAME", "STATE", "PEER", "ETCD", "APPLIED", "BEHIND"],
-        [.. ToJson().Select(r => (IReadOnlyList<string>)[$"{r?["id"]}", $"{r?["name"]}", $"{r?["state"]}", Addresses(r?["peer"]),
-            Addresses(r?["etcd"]), $"{r?["applied"]}", $"{r?["behind"]}"])]);
+    public void Print(TextWriter output) =>
+        Output.Columns(output, ["ID", "NAME", "STATE", "PEER", "ETCD", "APPLIED", "BEHIND"], [.. Members.Select(Cells)]);
 
-    private JsonObject ToJson(EtcdMember member)
+    private string[] Cells(EtcdMember member) =>
+    [
+        Id(member.Id), member.Name, StateOf(member.Id), string.Join(',', member.PeerUrls), string.Join(',', member.ClientUrls),
+        $"{AppliedBy(member.Id)}", $"{LagOf(member.Id)}",
+    ];
+
+    private JsonObject ToJson(EtcdMember member) => new()
     {
-        long? applied = AppliedBy(member.Id);
-        return new JsonObject
-        {
-            ["id"] = Id(member.Id),
-            ["name"] = member.Name,
-            ["state"] = StateOf(member.Id),
-            ["votes"] = !member.IsLearner,
-            ["peer"] = new JsonArray([.. member.PeerUrls.Select(u => (JsonNode)u)]),
-            ["etcd"] = new JsonArray([.. member.ClientUrls.Select(u => (JsonNode)u)]),
-            ["applied"] = applied,
-            ["behind"] = applied is { } a ? Math.Max(0, Furthest - a) : null,
-        };
-    }
+        ["id"] = Id(member.Id),
+        ["name"] = member.Name,
+        ["state"] = StateOf(member.Id),
+        ["votes"] = !member.IsLearner,
+        ["peer"] = new JsonArray([.. member.PeerUrls.Select(u => (JsonNode)u)]),
+        ["etcd"] = new JsonArray([.. member.ClientUrls.Select(u => (JsonNode)u)]),
+        ["applied"] = AppliedBy(member.Id),
+        ["behind"] = LagOf(member.Id),
+    };
 
-    private static string Addresses(JsonNode? urls) => string.Join(',', (urls as JsonArray ?? []).Select(u => $"{u}"));
+    private long? LagOf(ulong id) => Furthest - AppliedBy(id);
 
-    private (EtcdMember Member, JsonObject? Status) Row(ulong id)
+    private (EtcdMember Member, QueenRow? Status) Row(ulong id)
     {
         foreach (var row in _rows)
         {

@@ -1,10 +1,10 @@
-using System.Text.Json.Nodes;
 using Hive.Backups;
 using Hive.Client.Connections;
 using Hive.Client.Etcd;
 using Hive.Client.Kubernetes;
 using Hive.Commands.Backup;
 using Hive.Context;
+using Hive.Features.Queens;
 using Hive.Objects;
 using Hive.Store;
 using Hive.Terminal;
@@ -51,7 +51,7 @@ internal static class UpgradeBackup
     {
         if (context.Settings.Etcd.Count > 0) return context.Settings;
         ApiAnswer answer = await context.Client.GetAsync("/hive/v1/queens", cancellation);
-        if (answer.Body?["queens"] is not JsonArray queens) throw new UpgradeException(answer.Message);
-        return context.Settings with { Etcd = [.. queens.Select(queen => $"{queen?["address"]}").Where(address => address.Length > 0)] };
+        if (QueensAnswer.Read(answer.Body).Queens is not { } queens) throw new UpgradeException(answer.Message);
+        return context.Settings with { Etcd = [.. queens.Select(queen => queen.Address).Where(address => address.Length > 0)] };
     }
 }

@@ -4,6 +4,7 @@ using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Context;
+using Hive.Features.Queens;
 using Hive.Hosting;
 using Hive.Platform.Certificates;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -45,8 +46,8 @@ internal static class JoinWatch
         // A member gets its name at its first start.
         string data = Path.Combine(cluster.DataFolder, queen);
         if (!Directory.Exists(data)) return;
-        JsonArray? members = await TryListQueensAsync(cluster, queen, cancellation);
-        if (members is null || members.Any(one => $"{one?["name"]}" == queen)) return;
+        IReadOnlyList<ListedQueen>? members = await TryListQueensAsync(cluster, queen, cancellation);
+        if (members is null || members.Any(one => one.Name == queen)) return;
 
         QueenEntry own = cluster.Queens.First(one => one.Name == queen);
         string add = ShellCommand.Cite($"hive member add {queen} --peer {own.Peer} --etcd {own.Etcd} --api {own.Api} --cluster {file}");
@@ -54,14 +55,15 @@ internal static class JoinWatch
             + $"Move {data} away, run {add} on this machine, and then repeat this command");
     }
 
-    private static async Task<JsonArray?> TryListQueensAsync(ClusterFile cluster, string queen, CancellationToken cancellation)
+    private static async Task<IReadOnlyList<ListedQueen>?> TryListQueensAsync(
+        ClusterFile cluster, string queen, CancellationToken cancellation)
     {
         using KubernetesClient client = ClientOf(cluster, queen);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(OneQuestion);
         try
         {
-            return (await client.GetAsync("/hive/v1/queens", limit.Token)).Body?["queens"] as JsonArray;
+            return QueensAnswer.Read((await client.GetAsync("/hive/v1/queens", limit.Token)).Body).Queens;
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -115,7 +117,7 @@ internal static class JoinWatch
     {
         ApiAnswer answer = await client.GetAsync("/hive/v1/queens", cancellation);
         if (!answer.Ok) return answer.Message;
-        JsonNode? own = (answer.Body?["queens"] as JsonArray)?.FirstOrDefault(one => $"{one?["name"]}" == queen);
-        return $"{own?["role"]}" is "leader" or "follower" ? null : "it has not caught up; the other queens must reach its peer port";
+        ListedQueen? own = QueensAnswer.Read(answer.Body).Queens?.FirstOrDefault(one => one.Name == queen);
+        return own?.Role is "leader" or "follower" ? null : "it has not caught up; the other queens must reach its peer port";
     }
 }
