@@ -3,6 +3,7 @@ using Hive.Api.Branches;
 using Hive.Control;
 using Hive.Control.Rehearsals;
 using Hive.Control.Scheduling;
+using Hive.Features.Plans;
 using Hive.Objects;
 using Hive.Store;
 
@@ -92,28 +93,13 @@ internal sealed class Rehearsals(Func<ControllerCatalog> controllers) : IRehears
         var view = new View(model, now.AppliedTerm);
         PlacementReport report = PlacementReport.Of(view, found with { Spec = found.Spec with { NodeName = "" } },
             isThen ? PlacedBefore(now, view, placement.At!.Value, key) : []);
-        return Bytes(new JsonObject
-        {
-            ["pod"] = $"{space}/{pod}",
-            ["node"] = found.Spec.NodeName,
-            ["namedItsNode"] = placement.NamedItsNode,
-            ["isThen"] = isThen || found.Spec.NodeName.Length == 0,
-            ["revision"] = model.At.Value,
-            ["best"] = report.Best,
-            ["stops"] = Stops(found),
-            ["waits"] = found.Spec.NodeName.Length > 0 ? "" : PodRules.Condition(found, PodConditionType.PodScheduled)?.Message ?? "",
-            ["room"] = report.Room is not { } room || found.Spec.NodeName.Length > 0 ? null : new JsonObject
-            {
-                ["node"] = room.Node,
-                ["ending"] = new JsonArray([.. room.Ending.Select(other => (JsonNode)$"{other.Namespace}/{other.Name}")]),
-            },
-            ["nodes"] = new JsonArray([.. report.Nodes.Select(node => (JsonNode)new JsonObject
-            {
-                ["name"] = node.Node,
-                ["score"] = node.Score,
-                ["reasons"] = new JsonArray([.. node.Reasons.Select(reason => (JsonNode)reason)]),
-            })]),
-        });
+        bool isWaiting = found.Spec.NodeName.Length == 0;
+        string waits = isWaiting ? PodRules.Condition(found, PodConditionType.PodScheduled)?.Message ?? "" : "";
+        PreemptedRoom? room = isWaiting && report.Room is { } made
+            ? new(made.Node, [.. made.Ending.Select(other => $"{other.Namespace}/{other.Name}")])
+            : null;
+        return new PlacementAnswer($"{space}/{pod}", found.Spec.NodeName, placement.NamedItsNode, isThen || isWaiting, model.At.Value,
+            report.Best, Stops(found), waits, room, report.Nodes).ToBytes();
     }
 
     /// <summary>Why the control plane is stopping a pod. Otherwise empty.</summary>

@@ -1,10 +1,13 @@
+using System.Text.Json.Serialization;
 using Hive.Admission;
 using Hive.Control.Controllers;
 using Hive.Objects;
+using Hive.Primitives;
 
 namespace Hive.Control.Rehearsals;
 
 /// <summary>The predicted result for a pod.</summary>
+[JsonConverter(typeof(PodFateConverter))]
 public enum PodFate : byte
 {
     /// <summary>A pod that will run and did not run before.</summary>
@@ -15,18 +18,23 @@ public enum PodFate : byte
     Ends,
     /// <summary>A new pod that gets a node, but will not become ready.</summary>
     Fails,
+    /// <summary>In an answer: a result that a later release has added.</summary>
+    Unknown,
 }
+
+public sealed class PodFateConverter() : LenientEnumConverter<PodFate>(PodFate.Unknown);
 
 /// <param name="Node">The node on which it will run or has run. Empty while it is pending.</param>
 /// <param name="Reason">Why no node can run it, or why it fails. Otherwise empty.</param>
 /// <param name="Workload">As in <c>deployment/web</c>, or <c>pod/web</c> for a pod without a controller.</param>
 /// <param name="Template">Pods with the same text differ only in their names.</param>
-public sealed record PodForecast(string Namespace, string Name, PodFate Fate, string Node, string Reason, string Workload, string Template);
+public sealed record PodForecast(
+    string Namespace, string Name, PodFate Fate, string Node, string Reason, string Workload, [property: JsonIgnore] string Template);
 
 /// <summary>A workload whose pods the rules of the cluster refuse, such as a quota.</summary>
 /// <param name="Workload">As in <c>replicaset/web-5d8c</c>.</param>
 /// <param name="HeldBack">The number of its pods that are not created because the others find no node.</param>
-public sealed record RefusalForecast(string Namespace, string Workload, string Reason, int HeldBack);
+public sealed record RefusalForecast(string Namespace, [property: JsonPropertyName("name")] string Workload, string Reason, int HeldBack);
 
 /// <summary>Computes how a rehearsal has changed the pods.</summary>
 public static class Forecast

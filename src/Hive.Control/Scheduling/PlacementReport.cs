@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Hive.Objects;
 
 namespace Hive.Control.Scheduling;
@@ -5,7 +6,8 @@ namespace Hive.Control.Scheduling;
 /// <summary>The scheduler's verdict about one node for one pod.</summary>
 /// <param name="Reasons">Why the node cannot run the pod. Empty if it can.</param>
 /// <param name="Score">The node's score. Zero if it cannot run the pod.</param>
-public sealed record NodeVerdict(string Node, IReadOnlyList<string> Reasons, long Score);
+public sealed record NodeVerdict(
+    [property: JsonPropertyName("name")] string Node, [property: JsonPropertyOrder(1)] IReadOnlyList<string> Reasons, long Score);
 
 /// <param name="Ending">Pods that are ending or will be deleted to make space.</param>
 public sealed record DisplacementReport(string Node, IReadOnlyList<ObjectKey> Ending);

@@ -70,9 +70,7 @@ internal sealed class BranchEndpoint(
         if (isTransaction && !(await store.FreshAsync(request.Cancellation)).TryGet(out _, out StatusError? unread)) return unread;
         Outcome<string> created = await request.Account.WorkAsync(budget => branches.Create(isTransaction, guest, budget.Cancellation));
         if (!created.TryGet(out string? name, out StatusError? error)) return error;
-        var answer = new JsonObject { ["name"] = name, ["path"] = $"/branches/{name}" };
-        if (isTransaction) answer["transaction"] = true;
-        await request.AnswerLineAsync(201, answer);
+        await request.AnswerLineAsync(201, new BranchAnswer(name, $"/branches/{name}", isTransaction).ToJson());
         return null;
     }
 

@@ -4,6 +4,7 @@ using Hive.Client.Kubernetes;
 using Hive.Commands.Applying;
 using Hive.Configuration;
 using Hive.Context;
+using Hive.Features.Plans;
 using Hive.Terminal;
 
 namespace Hive.Commands;
@@ -61,13 +62,14 @@ internal static class PlanCommand
                     $"?{string.Join('&', nodes.Select(node => $"lose={Uri.EscapeDataString(node)}"))}", null, KubernetesClient.Json,
                     KubernetesClient.Json, cancellation);
                 if (!ran.Ok || ran.Body is null) return CommandContext.Complain(ran, "the plan");
+                var plan = PlanAnswer.Read(ran.Body);
                 ran.Body["changes"] = new JsonArray([.. applied.Select(one => one.ToJson())]);
                 if (!Output.TryWrite(chosen, ran.Body))
                 {
                     PlanText.WriteChanges(Console.Out, applied);
-                    PlanText.WriteResult(Console.Out, ran.Body);
+                    PlanText.WriteResult(Console.Out, plan);
                 }
-                return PlanText.HasTrouble(ran.Body) ? CommandContext.Failed : 0;
+                return PlanText.HasTrouble(plan) ? CommandContext.Failed : 0;
             }, cancellation);
         }));
         return command;

@@ -1,6 +1,7 @@
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Context;
+using Hive.Features.Plans;
 
 namespace Hive.Commands.Applying;
 
@@ -25,10 +26,10 @@ internal static class ClusterBranch
                 KubernetesClient.Json, cancellation);
             if (made.Fate == Fate.Unknown) continue;
             if (!made.Ok) return CommandContext.Complain(made, what);
-            string path = $"{made.Body?["path"]}";
+            (_, string path, bool isTransaction) = BranchAnswer.Read(made.Body);
             try
             {
-                if (query.Length > 0 && made.Body?["transaction"] is null)
+                if (query.Length > 0 && !isTransaction)
                 {
                     await Console.Error.WriteLineAsync($"hive: {queen} runs a version without transactions; upgrade it");
                     return CommandContext.Failed;

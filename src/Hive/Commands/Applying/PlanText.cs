@@ -1,5 +1,8 @@
-using System.Text.Json.Nodes;
+using Hive.Control.Rehearsals;
+using Hive.Diagnoses;
+using Hive.Features.Plans;
 using Hive.Terminal;
+using Hive.Timeline;
 
 namespace Hive.Commands.Applying;
 
@@ -36,85 +39,88 @@ internal static class PlanText
         output.WriteLine();
     }
 
-    public static void WriteResult(TextWriter output, JsonObject plan)
+    public static void WriteResult(TextWriter output, PlanAnswer plan)
     {
-        JsonObject[] starting = Pods(plan, "starts"), pending = Pods(plan, "pending"), ending = Pods(plan, "ends"),
-            failing = Pods(plan, "fails"), refused = Rows(plan, "refused");
-        Table(output, "These pods would start:", ["POD", "NODE"], starting, "node");
-        Table(output, "These pods would end:", ["POD", "NODE"], ending, "node");
-        Table(output, "These pods would not become ready:", ["POD", "WHY"], failing, "reason");
-        Table(output, "These pods would find no node:", ["POD", "WHY"], pending, "reason");
-        Table(output, "These would not get all their pods:", ["WORKLOAD", "WHY"], refused, "reason");
-        Diagnoses(output, Rows(plan, "diagnoses"));
-        Readers(output, plan["readers"] as JsonArray ?? []);
-        long waiting = pending.Length + refused.Sum(workload => (long?)workload["heldBack"] ?? 0);
-        if (plan["note"] is { } note) output.WriteLine($"Outside this change, {note}.");
-        if ($"{plan["stopped"]}" is { Length: > 0 } why) output.WriteLine($"This plan is incomplete. It was stopped because {why}.");
-        else if (!(bool)(plan["settled"] ?? true))
+        PodForecast[] starting = plan.PodsWith(PodFate.Starts), pending = plan.PodsWith(PodFate.Pending);
+        PodForecast[] ending = plan.PodsWith(PodFate.Ends), failing = plan.PodsWith(PodFate.Fails);
+        Table(output, "These pods would start:", ["POD", "NODE"], [.. starting.Select(pod => Row.Of(pod, pod.Node))], MostNodes);
+        Table(output, "These pods would end:", ["POD", "NODE"], [.. ending.Select(pod => Row.Of(pod, pod.Node))], MostNodes);
+        Table(output, "These pods would not become ready:", ["POD", "WHY"], [.. failing.Select(pod => Row.Of(pod, pod.Reason))]);
+        Table(output, "These pods would find no node:", ["POD", "WHY"], [.. pending.Select(pod => Row.Of(pod, pod.Reason))]);
+        Table(output, "These would not get all their pods:", ["WORKLOAD", "WHY"], [.. plan.Refused.Select(Row.Of)]);
+        Diagnoses(output, plan.Diagnoses);
+        Readers(output, plan.Readers);
+        long waiting = pending.Length + plan.Refused.Sum(workload => (long)workload.HeldBack);
+        if (plan.Note is not null) output.WriteLine($"Outside this change, {plan.Note}.");
+        if (plan.Stopped.Length > 0) output.WriteLine($"This plan is incomplete. It was stopped because {plan.Stopped}.");
+        else if (plan.Settled == false)
         {
             output.WriteLine("After 15 minutes the cluster would still be changing, because pods are created again and again.");
         }
         string unready = failing.Length > 0 ? $", {failing.Length} would not become ready" : "";
-        output.WriteLine(Rows(plan, "pods").Length + refused.Length == 0
+        output.WriteLine(plan.Pods.Count + plan.Refused.Count == 0
             ? "No pod would start or end."
             : $"{starting.Length} would start, {ending.Length} would end, {waiting} would stay pending{unready}. Nothing was changed.");
     }
 
     /// <summary>True if the plan is incomplete, or the change would cause trouble.</summary>
-    public static bool HasTrouble(JsonObject plan) => $"{plan["stopped"]}".Length > 0
-        || Pods(plan, "pending").Length + Pods(plan, "fails").Length + Rows(plan, "refused").Length + Rows(plan, "diagnoses").Length > 0;
+    public static bool HasTrouble(PlanAnswer plan) => plan.Stopped.Length > 0 || plan.Refused.Count > 0 || plan.Diagnoses.Count > 0
+        || plan.Pods.Any(pod => pod.Fate is PodFate.Pending or PodFate.Fails);
 
-    private static void Table(TextWriter output, string title, string[] columns, JsonObject[] pods, string field)
+    private static void Table(TextWriter output, string title, string[] columns, Row[] all, int mostValues = 1)
     {
-        if (pods.Length == 0) return;
-        string[][] rows = pods.Length <= MostRows
-            ? [.. pods.Select(pod => Row([pod], field))]
-            : [.. pods.GroupBy(pod => ($"{pod["namespace"]}", $"{pod["workload"] ?? pod["name"]}"))
-                .Select(alike => Row([.. alike], field))];
+        if (all.Length == 0) return;
+        string[][] rows = all.Length <= MostRows
+            ? [.. all.Select(row => Cells([row], mostValues))]
+            : [.. all.GroupBy(row => (row.Namespace, row.Workload)).Select(alike => Cells([.. alike], mostValues))];
         output.WriteLine(title);
         Output.Columns(output, ["NAMESPACE", .. columns], [.. rows.Take(MostRows)]);
         if (rows.Length > MostRows) output.WriteLine($"... and {rows.Length - MostRows} more; {Rest}");
         output.WriteLine();
     }
 
-    private static string[] Row(JsonObject[] alike, string field)
+    private static string[] Cells(Row[] alike, int mostValues)
     {
-        string[] values = [.. alike.Select(pod => $"{pod[field]}").Distinct().Order(StringComparer.Ordinal)];
-        int shown = field == "node" ? MostNodes : 1;
+        string[] values = [.. alike.Select(row => row.Value).Distinct().Order(StringComparer.Ordinal)];
         return
         [
-            $"{alike[0]["namespace"]}",
-            alike.Length == 1 ? $"{alike[0]["name"]}" : $"{alike.Length} of {alike[0]["workload"]}",
-            string.Join(", ", values.Take(shown)) + (values.Length > shown ? $" and {values.Length - shown} more" : ""),
+            alike[0].Namespace,
+            alike.Length == 1 ? alike[0].Name : $"{alike.Length} of {alike[0].Workload}",
+            string.Join(", ", values.Take(mostValues)) + (values.Length > mostValues ? $" and {values.Length - mostValues} more" : ""),
         ];
     }
 
-    private static void Diagnoses(TextWriter output, JsonObject[] diagnoses)
+    private static void Diagnoses(TextWriter output, IReadOnlyList<Diagnosis> diagnoses)
     {
-        if (diagnoses.Length == 0) return;
+        if (diagnoses.Count == 0) return;
         output.WriteLine("The change would cause trouble:");
-        foreach (JsonObject diagnosis in diagnoses.Take(MostRows))
+        foreach (Diagnosis diagnosis in diagnoses.Take(MostRows))
         {
-            JsonNode? subject = diagnosis["object"];
-            string space = $"{subject?["namespace"]}" is { Length: > 0 } given ? $" in {given}" : "";
-            output.WriteLine($"  {$"{subject?["kind"]}".ToLowerInvariant()}/{subject?["name"]}{space} {diagnosis["summary"]}");
-            string cause = $"{diagnosis["cause"]}";
-            if (!$"{diagnosis["summary"]}".Contains(cause, StringComparison.Ordinal)) output.WriteLine($"    {cause}");
+            ObjectName subject = diagnosis.Subject;
+            string space = subject.Namespace.Length > 0 ? $" in {subject.Namespace}" : "";
+            output.WriteLine($"  {subject.Kind.ToLowerInvariant()}/{subject.Name}{space} {diagnosis.Summary}");
+            if (!diagnosis.Summary.Contains(diagnosis.Cause, StringComparison.Ordinal)) output.WriteLine($"    {diagnosis.Cause}");
         }
-        if (diagnoses.Length > MostRows) output.WriteLine($"  ... and {diagnoses.Length - MostRows} more; {Rest}");
+        if (diagnoses.Count > MostRows) output.WriteLine($"  ... and {diagnoses.Count - MostRows} more; {Rest}");
         output.WriteLine();
     }
 
-    private static void Readers(TextWriter output, JsonArray readers)
+    private static void Readers(TextWriter output, IReadOnlyList<string> readers)
     {
         if (readers.Count == 0) return;
         output.WriteLine("These would get the new values:");
-        foreach (JsonNode? reader in readers.Take(MostRows)) output.WriteLine($"  {reader}");
+        foreach (string reader in readers.Take(MostRows)) output.WriteLine($"  {reader}");
         if (readers.Count > MostRows) output.WriteLine($"  ... and {readers.Count - MostRows} more; {Rest}");
         output.WriteLine();
     }
 
-    private static JsonObject[] Rows(JsonObject plan, string name) => [.. (plan[name] as JsonArray ?? []).OfType<JsonObject>()];
+    /// <param name="Value">The last column: a node or a reason.</param>
+    private sealed record Row(string Namespace, string Name, string Workload, string Value)
+    {
+        /// <summary>A server of an earlier release names no workload, so each of its pods keeps its own row.</summary>
+        public static Row Of(PodForecast pod, string value) =>
+            new(pod.Namespace, pod.Name, pod.Workload.Length > 0 ? pod.Workload : pod.Name, value);
 
-    private static JsonObject[] Pods(JsonObject plan, string fate) => [.. Rows(plan, "pods").Where(pod => (string?)pod["fate"] == fate)];
+        public static Row Of(RefusalForecast refusal) => new(refusal.Namespace, refusal.Workload, refusal.Workload, refusal.Reason);
+    }
 }

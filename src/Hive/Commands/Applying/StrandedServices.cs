@@ -1,9 +1,9 @@
-using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Compose;
 using Hive.Context;
+using Hive.Control.Rehearsals;
+using Hive.Features.Plans;
 using Hive.Objects;
-using Hive.Transfer.Copying;
 using Hive.Transfer.Reading;
 
 namespace Hive.Commands.Applying;
@@ -21,14 +21,14 @@ internal sealed class StrandedServices(Translation translation, LiveProject live
     public async Task RefuseAsync(CommandContext context, Func<CommandContext, Task<int>> rehearse, CancellationToken cancellation)
     {
         if (_atRisk.Count == 0) return;
-        JsonObject? plan = null;
+        PlanAnswer? plan = null;
         async Task<int> PlanAsync(CommandContext branch)
         {
             int code = await rehearse(branch);
             if (code != 0) return code;
             ApiAnswer ran = await branch.Client.SendAsync(
                 HttpMethod.Post, "?", null, KubernetesClient.Json, KubernetesClient.Json, cancellation);
-            plan = ran.Ok ? ran.Body : null;
+            plan = ran is { Ok: true, Body: { } body } ? PlanAnswer.Read(body) : null;
             return 0;
         }
 
@@ -38,24 +38,23 @@ internal sealed class StrandedServices(Translation translation, LiveProject live
             await Console.Error.WriteLineAsync("Warning: no queen has tried whether the new pods find a node");
             return;
         }
-        string[] problems = [.. plan.Items("pods").Where(IsStranded).DistinctBy(pod => $"{pod["workload"]}").Select(Describe)];
+        string[] problems = [.. plan.Pods.Where(IsStranded).DistinctBy(pod => pod.Workload).Select(Describe)];
         if (problems.Length > 0) throw new RefusalException(string.Join('\n', problems.Append("nothing was changed")));
     }
 
     private static bool StopsFirst(ServicePlan service) =>
         (string?)service.Workload.Document["spec"]?["strategy"]?["type"] == DeploymentStrategyType.Recreate;
 
-    private bool IsStranded(JsonObject pod) =>
-        (string?)pod["fate"] == "pending" && (string?)pod["namespace"] == space && _atRisk.ContainsKey($"{pod["workload"]}");
+    private bool IsStranded(PodForecast pod) => pod.Fate == PodFate.Pending && pod.Namespace == space && _atRisk.ContainsKey(pod.Workload);
 
-    private string Describe(JsonObject pod)
+    private string Describe(PodForecast pod)
     {
-        ServicePlan service = _atRisk[$"{pod["workload"]}"];
+        ServicePlan service = _atRisk[pod.Workload];
         string[] moves = [.. placement.MovesOf(service.ClaimsOfGroup, space, live).Select(move => ShellCommand.Cite($"{move}"))];
         string stop = ShellCommand.Cite($"hive scale deploy/{service.Workload.Name} -n {space} --replicas 0");
         string remedy = moves.Length > 0
             ? $"Services that share a volume need one node. First run {string.Join(" and ", moves)}"
             : $"Make room for it, or change what it asks for. To stop it anyway, first run {stop}";
-        return $"{service.Name} would stop, and its new pod would find no node: {$"{pod["reason"]}".TrimEnd('.')}. {remedy}";
+        return $"{service.Name} would stop, and its new pod would find no node: {pod.Reason.TrimEnd('.')}. {remedy}";
     }
 }

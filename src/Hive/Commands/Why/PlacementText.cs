@@ -1,4 +1,5 @@
-using System.Text.Json.Nodes;
+using Hive.Control.Scheduling;
+using Hive.Features.Plans;
 using Hive.Terminal;
 
 namespace Hive.Commands;
@@ -7,26 +8,25 @@ namespace Hive.Commands;
 internal static class PlacementText
 {
     /// <param name="isTroubled">The pod has a diagnosis, so it may not be running.</param>
-    public static void Print(string name, JsonObject report, bool isTroubled)
+    public static void Print(string name, PlacementAnswer report, bool isTroubled)
     {
-        string node = $"{report["node"]}", best = $"{report["best"]}";
+        string node = report.Node, best = report.Best;
         string place = isTroubled ? "is placed on" : "runs on";
         // Something other than the nodes holds the pod back, such as a claim or a gate.
-        string fits = node.Length == 0 && $"{report["waits"]}".Length > 0 ? "has room for the pod" : "takes the pod";
-        JsonObject[] nodes = [.. (report["nodes"] as JsonArray ?? []).OfType<JsonObject>()];
-        if (nodes.Length == 0) Console.WriteLine($"pod/{name} waits: the cluster has no nodes.");
+        string fits = node.Length == 0 && report.Waits.Length > 0 ? "has room for the pod" : "takes the pod";
+        if (report.Nodes.Count == 0) Console.WriteLine($"pod/{name} waits: the cluster has no nodes.");
         else if (node.Length == 0 && best.Length == 0) Console.WriteLine($"pod/{name} waits: no node is suitable.");
         else if (node.Length == 0)
         {
-            Console.WriteLine($"{report["waits"]}" is { Length: > 0 } why
-                ? $"pod/{name} waits: {TerminalText.Escape(why)}"
+            Console.WriteLine(report.Waits.Length > 0
+                ? $"pod/{name} waits: {TerminalText.Escape(report.Waits)}"
                 : $"pod/{name} will be placed on {best}.");
         }
-        else if ((bool)report["namedItsNode"]!)
+        else if (report.NamedItsNode)
         {
             Console.WriteLine($"pod/{name} {place} {node}, as its spec says. The scheduler would decide now:");
         }
-        else if (!(bool)report["isThen"]!)
+        else if (!report.IsThen)
         {
             Console.WriteLine(
                 $"pod/{name} {place} {node}. The state of that time is no longer in the history. "
@@ -35,22 +35,18 @@ internal static class PlacementText
         else
         {
             Console.WriteLine(best == node
-                ? $"pod/{name} {place} {node}, which was the best node at revision {report["revision"]}:"
-                : $"pod/{name} was put on {node}, not by the scheduler's choice at revision {report["revision"]}:");
+                ? $"pod/{name} {place} {node}, which was the best node at revision {report.Revision}:"
+                : $"pod/{name} was put on {node}, not by the scheduler's choice at revision {report.Revision}:");
         }
-        if (report["room"] is JsonObject room)
+        if (report.Room is { } room)
         {
-            string ending = string.Join(", ", (room["ending"] as JsonArray ?? []).Select(other => $"{other}"));
-            Console.WriteLine($"It starts on {room["node"]} when these pods of lower priority have ended: {ending}.");
+            Console.WriteLine($"It starts on {room.Node} when these pods of lower priority have ended: {string.Join(", ", room.Ending)}.");
         }
-        if ($"{report["stops"]}" is { Length: > 0 } reason) Console.WriteLine($"It is being stopped. {TerminalText.Escape(reason)}.");
+        if (report.Stops.Length > 0) Console.WriteLine($"It is being stopped. {TerminalText.Escape(report.Stops)}.");
         Output.Columns(Console.Out, ["NODE", "SCORE", "VERDICT"],
-            [.. nodes.OrderByDescending(row => (long)row["score"]!).Select(row => Row(row, fits))]);
+            [.. report.Nodes.OrderByDescending(row => row.Score).Select(row => Row(row, fits))]);
     }
 
-    private static string[] Row(JsonObject node, string fits)
-    {
-        string reasons = string.Join(", ", (node["reasons"] as JsonArray ?? []).Select(reason => $"{reason}"));
-        return [$"{node["name"]}", reasons.Length == 0 ? $"{node["score"]}" : "-", reasons.Length == 0 ? fits : reasons];
-    }
+    private static string[] Row(NodeVerdict node, string fits) =>
+        node.Reasons.Count == 0 ? [node.Node, $"{node.Score}", fits] : [node.Node, "-", string.Join(", ", node.Reasons)];
 }

@@ -4,6 +4,7 @@ using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Diagnoses;
+using Hive.Features.Plans;
 using Hive.Terminal;
 using Hive.Transfer.Verdicts;
 
@@ -115,7 +116,7 @@ internal static class WhyCommand
         if (placement is null || isTroubled) DiagnosisText.PrintReport(report!, $"pod/{pod}");
         if (placement is null) return 0;
         if (isTroubled) Console.WriteLine();
-        PlacementText.Print(pod, placement, isTroubled);
+        PlacementText.Print(pod, PlacementAnswer.Read(placement), isTroubled);
         return 0;
     }
 }
