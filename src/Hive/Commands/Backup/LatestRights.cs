@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
 using Hive.Backups;
 using Hive.Client.Kubernetes;
-using Hive.Commands.TimeTravel;
 using Hive.Objects;
+using Hive.Timeline;
 using Hive.Transfer.Copying;
 using Hive.Transfer.Volumes;
 
@@ -24,8 +24,7 @@ internal sealed class LatestRights(KubernetesClient state, SavedObject space)
         if (await FindObjectAsync(client, path, cancellation) is { } present) return new(client, present);
 
         SavedObject? history = await FindObjectAsync(client, "/history" + path, cancellation);
-        JsonObject[] versions = history is null ? [] : [.. HistoryCommand.VersionsOf(history.Json)];
-        if (HistoryCommand.RevisionBeforeDeletion(versions) is not { } revision) return null;
+        if (VersionList.Read(history?.Json).RevisionBeforeDeletion() is not { } revision) return null;
 
         KubernetesClient past = client.Below($"/history/{revision}");
         return await FindObjectAsync(past, path, cancellation) is { } deleted ? new(past, deleted) : null;

@@ -3,6 +3,7 @@ using Hive.Client.Etcd;
 using Hive.Client.Kubernetes;
 using Hive.Features.Queens;
 using Hive.Terminal;
+using Hive.Timeline;
 
 namespace Hive.Commands.Health;
 
@@ -56,9 +57,9 @@ internal static class StatusSummary
     public static string History(ApiAnswer timeline, DateTimeOffset now)
     {
         if (!timeline.Ok) return TerminalText.Line($"history: unknown: {timeline.Message}");
-        string note = $"{timeline.Body?["note"]}" is { Length: > 0 } told ? TerminalText.Line($"; {told}") : "";
-        string? begin = (string?)(timeline.Body?["oldestTime"] ?? timeline.Body?["exactTime"]);
-        if (!DateTimeOffset.TryParse(begin, CultureInfo.InvariantCulture, out DateTimeOffset oldest)) return $"history: none yet{note}";
+        var page = TimelinePage.Read(timeline.Body);
+        string note = page.Note is { Length: > 0 } told ? TerminalText.Line($"; {told}") : "";
+        if ((page.OldestTime ?? page.ExactTime) is not { } oldest) return $"history: none yet{note}";
         TimeSpan span = now - oldest;
         string length = span.TotalDays >= 2 ? $"{span.Days} days" : span.TotalHours >= 2 ? $"{(int)span.TotalHours} hours"
             : $"{Math.Max(0, (int)span.TotalMinutes)} min";

@@ -96,10 +96,10 @@ internal static class DiffCommand
     {
         CommandContext asked = PastCluster.Open(context, from);
         if ((await PastCluster.CheckAsync(asked, cancellation)).Code != 410) return asked;
-        JsonObject? reach = (await context.Client.GetAsync("/hive/v1/timeline?limit=1", cancellation)).Body;
-        if ((long?)reach?["oldestRevision"] is not { } oldest) return asked;
+        var reach = TimelinePage.Read((await context.Client.GetAsync("/hive/v1/timeline?limit=1", cancellation)).Body);
+        if (reach.OldestRevision is not { } oldest) return asked;
         oldest = Math.Max(1, oldest);
-        string time = (DateTimeOffset?)reach["oldestTime"] is { } begin ? $" of {MomentText.Show(begin)}" : "";
+        string time = reach.OldestTime is { } begin ? $" of {MomentText.Show(begin)}" : "";
         await Console.Error.WriteLineAsync($"Warning: the history begins at revision {oldest}{time}, so the comparison begins there");
         return PastCluster.Open(context, $"{oldest}");
     }

@@ -6,6 +6,7 @@ using Hive.Configuration;
 using Hive.Context;
 using Hive.Objects;
 using Hive.Terminal;
+using Hive.Timeline;
 
 namespace Hive.Commands.TimeTravel;
 
@@ -63,16 +64,6 @@ internal static class HistoryCommand
     public static Task<ApiAnswer> ReadAsync(CommandContext context, ObjectKey key, CancellationToken cancellation) =>
         context.Client.GetAsync("/history" + key.Path, cancellation);
 
-    public static IEnumerable<JsonObject> VersionsOf(JsonObject answer) => (answer["versions"] as JsonArray ?? []).OfType<JsonObject>();
-
-    /// <summary>The revision just before a deletion began, when dependent objects still existed. Null if it is not kept.</summary>
-    public static long? RevisionBeforeDeletion(JsonObject[] versions)
-    {
-        int whole = Array.FindIndex(versions, version => (bool?)version["deleted"] != true && (bool?)version["ending"] != true);
-        if (whole < 0) whole = Array.FindIndex(versions, version => (bool?)version["deleted"] != true);
-        return whole > 0 ? (long)versions[whole - 1]["revision"]! - 1 : null;
-    }
-
     private static async Task<int> ShowAsync(
         CommandContext context, ParseResult parsed, string[] words, OutputForm form, CancellationToken cancellation)
     {
@@ -100,24 +91,22 @@ internal static class HistoryCommand
         ApiAnswer answer = await ReadEntriesAsync(context, selection + times, parsed.GetValue(Limit), cancellation);
         // A queen of an earlier release has no timeline.
         if (answer.Code is 403 or 404 && versions is not null && times.Length == 0) return ShowVersions(versions, form);
-        if (!answer.Ok || answer.Body is not { } timeline) return CommandContext.Complain(answer, "the timeline");
-        if (timeline["note"] is { } note) await Console.Error.WriteLineAsync($"Warning: {note}");
-        JsonObject[] entries = [.. ((JsonArray)timeline["entries"]!).OfType<JsonObject>()];
+        if (!answer.Ok || answer.Body is not { } json) return CommandContext.Complain(answer, "the timeline");
+        var timeline = TimelinePage.Read(json);
+        if (timeline.Note is not null) await Console.Error.WriteLineAsync($"Warning: {timeline.Note}");
         if (form is OutputForm.Json or OutputForm.Yaml)
         {
-            foreach ((string field, JsonNode? value) in versions ?? []) timeline[field] = value?.DeepClone();
-            Output.TryWrite(form, timeline);
+            foreach ((string field, JsonNode? value) in versions ?? []) json[field] = value?.DeepClone();
+            Output.TryWrite(form, json);
             return 0;
         }
-        if (entries.Length == 0 && single is not null && times.Length == 0 && timeline["note"] is not null)
-        {
-            return ShowVersions(versions!, form);
-        }
-        if (entries.Length > 0) new TimelineTable(single is null, isAll, form == OutputForm.Wide).Print(Console.Out, entries);
-        Console.WriteLine(timeline["next"] is not null
+        bool isEmpty = timeline.Entries.Count == 0;
+        if (isEmpty && single is not null && times.Length == 0 && timeline.Note is not null) return ShowVersions(versions!, form);
+        if (!isEmpty) new TimelineTable(single is null, isAll, form == OutputForm.Wide).Print(Console.Out, timeline.Entries);
+        Console.WriteLine(timeline.Next is not null
             ? "(there are older entries; --limit 0 shows all)"
-            : $"({(entries.Length == 0 ? "no entries; " : "")}{Beginning(timeline)})");
-        return versions is not null && !VersionsOf(versions).Any() ? CommandContext.Failed : 0;
+            : $"({(isEmpty ? "no entries; " : "")}{Beginning(timeline.OldestRevision, timeline.OldestTime)})");
+        return versions is not null && VersionList.Read(versions).Versions.Count == 0 ? CommandContext.Failed : 0;
     }
 
     /// <summary>The query for the timeline of one object.</summary>
@@ -133,7 +122,7 @@ internal static class HistoryCommand
             $"&{name}={moment.Revision}{moment.Time?.UtcDateTime:yyyy-MM-ddTHH:mm:ss.fffffffZ}");
     }
 
-    /// <summary>Reads pages until the limit is reached, and joins their entries.</summary>
+    /// <summary>Reads pages until the limit is reached, and joins their entries. They stay JSON, for <c>-o json</c>.</summary>
     public static async Task<ApiAnswer> ReadEntriesAsync(CommandContext context, string query, int limit, CancellationToken cancellation)
     {
         JsonArray entries = [];
@@ -150,30 +139,29 @@ internal static class HistoryCommand
         }
     }
 
-    private static string Beginning(JsonObject answer) => $"the history begins at revision {answer["oldestRevision"]}"
-        + (answer["oldestTime"] is { } time ? $", {Local(time)}" : "");
+    private static string Beginning(long? revision, DateTimeOffset? time) =>
+        $"the history begins at revision {revision}{(time is null ? "" : $", {Local(time)}")}";
 
-    private static string Local(JsonNode? time) =>
-        time is null ? "" : MomentText.Show(DateTimeOffset.Parse($"{time}", CultureInfo.InvariantCulture), seconds: true);
+    private static string Local(DateTimeOffset? time) => time is { } known ? MomentText.Show(known, seconds: true) : "";
 
     /// <summary>Without a timeline, the store's versions are all that is known.</summary>
     private static int ShowVersions(JsonObject answer, OutputForm form)
     {
         if (Output.TryWrite(form, answer)) return 0;
-        JsonObject[] versions = [.. VersionsOf(answer)];
-        if (versions.Length > 0)
+        var list = VersionList.Read(answer);
+        int count = list.Versions.Count;
+        if (count > 0)
         {
             Output.Columns(Console.Out, ["REVISION", "TIME", "CHANGE", "BY"],
-                [.. versions.Select((version, at) => Row(version, at == versions.Length - 1))]);
+                [.. list.Versions.Select((version, at) => Row(version, at == count - 1))]);
         }
-        Console.WriteLine((bool?)answer["more"] == true ? "(there are older ones)" : $"({Beginning(answer)})");
-        return versions.Length == 0 ? CommandContext.Failed : 0;
+        Console.WriteLine(list.More ? "(there are older ones)" : $"({Beginning(list.OldestRevision, list.OldestTime)})");
+        return count == 0 ? CommandContext.Failed : 0;
     }
 
-    private static string[] Row(JsonObject version, bool oldest)
+    private static string[] Row(ObjectVersion version, bool oldest)
     {
-        string change = (bool?)version["deleted"] == true ? "deleted" : (bool?)version["ending"] == true ? "ending"
-            : oldest ? "oldest kept" : "changed";
-        return [$"{version["revision"]}", Local(version["time"]), change, $"{version["manager"]}"];
+        string change = version.Deleted ? "deleted" : version.Ending ? "ending" : oldest ? "oldest kept" : "changed";
+        return [$"{version.Revision}", Local(version.Time), change, version.Manager];
     }
 }

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Compose;
 using Hive.Context;
@@ -37,8 +36,8 @@ internal sealed record PastWrite(ObjectName Subject, EntryType Type, long Revisi
         ApiAnswer answer = await HistoryCommand.ReadEntriesAsync(context, query, limit: 0, cancellation);
         // A queen of an earlier release has no timeline.
         if (answer.Code is 403 or 404) return [];
-        IEnumerable<JsonObject> entries = RefusalException.Demand(answer).Items("entries");
-        return [.. entries.Select(entry => Parse(entry, subject)).OfType<PastWrite>()];
+        var timeline = TimelinePage.Read(RefusalException.Demand(answer));
+        return [.. timeline.Entries.Where(entry => entry.IsWrite).Select(entry => Of(entry, subject))];
     }
 
     public bool IsAfter(Moment moment) => Revision > moment.Revision || Time > moment.Time;
@@ -53,15 +52,12 @@ internal sealed record PastWrite(ObjectName Subject, EntryType Type, long Revisi
 
     private bool Changes(string part) => Fields.Any(path => path.Contains(part, StringComparison.Ordinal));
 
-    private static PastWrite? Parse(JsonObject entry, ObjectName asked)
+    private static PastWrite Of(ListedEntry entry, ObjectName asked)
     {
-        if ($"{entry["type"]}" is not ("created" or "changed" or "deleted")) return null;
-        EntryType type = Enum.Parse<EntryType>($"{entry["type"]}", ignoreCase: true);
-        ObjectName subject = asked with { Name = $"{entry["object"]?["name"]}" };
-        var time = DateTimeOffset.Parse($"{entry["time"]}", System.Globalization.CultureInfo.InvariantCulture);
-        return new PastWrite(subject, type, (long)entry["revision"]!, time, $"{entry["user"]}")
+        EntryType type = Enum.Parse<EntryType>(entry.Type, ignoreCase: true);
+        return new PastWrite(asked with { Name = entry.Subject?.Name ?? "" }, type, entry.Revision, entry.Time, entry.User)
         {
-            Fields = [.. entry.Items("changes").Select(change => $"{change["path"]}")],
+            Fields = [.. entry.Changes.Select(change => change.Path)],
         };
     }
 }

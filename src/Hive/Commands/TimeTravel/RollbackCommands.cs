@@ -1,11 +1,11 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Commands.Waiting;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Operations.Verdicts;
 using Hive.Terminal;
+using Hive.Timeline;
 using Hive.Transfer.Copying;
 
 namespace Hive.Commands.TimeTravel;
@@ -131,27 +131,25 @@ internal static class RollbackCommands
     {
         ApiAnswer answer = await HistoryCommand.ReadAsync(context, key, cancellation);
         if (!answer.Ok || answer.Body is null) throw new UsageException($"the history of {key} cannot be read: {answer.Message}");
-        JsonObject[] versions = [.. HistoryCommand.VersionsOf(answer.Body)];
-        if (versions.Length > 0 && (bool?)versions[0]["deleted"] != true)
+        var history = VersionList.Read(answer.Body);
+        if (history.Versions is [{ Deleted: false } newest, ..])
         {
-            throw new UsageException((bool?)versions[0]["ending"] == true
+            throw new UsageException(newest.Ending
                 ? $"{key} is still being deleted; try again later"
-                : versions.FirstOrDefault(version => (bool?)version["deleted"] == true) is { } deletion
+                : history.Versions.FirstOrDefault(version => version.Deleted) is { } deletion
                 ? $"{key} exists again; {WayToDeleted(key, deletion)}"
                 : $"{key} exists; {ShellCommand.Cite($"hive rollback {key.Words} --to WHEN")} restores an earlier state");
         }
-        if (HistoryCommand.RevisionBeforeDeletion(versions) is not { } revision)
+        if (history.RevisionBeforeDeletion() is not { } revision)
         {
-            throw new UsageException(
-                $"the history contains no {key}; it begins at revision {answer.Body["oldestRevision"]}{(answer.Body["oldestTime"] is { } time ? $" of {time}" : "")}");
+            string time = history.OldestTime is { } oldest ? $" of {oldest.UtcDateTime:yyyy-MM-ddTHH:mm:ss.fffZ}" : "";
+            throw new UsageException($"the history contains no {key}; it begins at revision {history.OldestRevision}{time}");
         }
         return $"{revision}";
     }
 
     /// <summary>A rollback leaves a newer claim as it is, because it has other data.</summary>
-    private static string WayToDeleted(ObjectKey key, JsonNode deletion) => key.Resource is { Group: "", Kind: "PersistentVolumeClaim" }
+    private static string WayToDeleted(ObjectKey key, ObjectVersion deletion) => key.Resource is { Group: "", Kind: "PersistentVolumeClaim" }
         ? $"{ShellCommand.Cite($"hive volume restore {key.Name} -n {key.Namespace} --as NAME")} brings the deleted data back beside it"
-        : $"{ShellCommand.Cite($"hive rollback {key.Words} --to {RevisionBefore(deletion)}")} gives it the deleted content";
-
-    private static long RevisionBefore(JsonNode entry) => (long)entry["revision"]! - 1;
+        : $"{ShellCommand.Cite($"hive rollback {key.Words} --to {deletion.Revision - 1}")} gives it the deleted content";
 }

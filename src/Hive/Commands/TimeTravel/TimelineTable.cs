@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json.Nodes;
 using Hive.Terminal;
 using Hive.Timeline;
@@ -13,56 +12,51 @@ internal sealed class TimelineTable(bool objects, bool namespaces, bool wide)
 {
     private const int DetailsShown = 4, LongestValue = 60, LongestLine = 160;
 
-    public void Print(TextWriter output, IEnumerable<JsonObject> entries)
+    public void Print(TextWriter output, IEnumerable<ListedEntry> entries)
     {
         string[] header = ["REVISION", "TIME", "BY", .. objects ? ["OBJECT"] : Array.Empty<string>(), "WHAT"];
         Output.Columns(output, header, [.. entries.SelectMany(entry => Rows(entry, header.Length))]);
     }
 
-    private IEnumerable<string[]> Rows(JsonObject entry, int columns)
+    private IEnumerable<string[]> Rows(ListedEntry entry, int columns)
     {
-        string time = MomentText.Show(DateTimeOffset.Parse($"{entry["time"]}", CultureInfo.InvariantCulture), seconds: true);
+        string time = MomentText.Show(entry.Time, seconds: true);
         string[] what = [.. What(entry)];
-        yield return [$"{entry["revision"]}", time, By(entry), .. objects ? [Subject(entry["object"])] : Array.Empty<string>(), what[0]];
+        yield return [$"{entry.Revision}", time, By(entry), .. objects ? [Subject(entry.Subject)] : Array.Empty<string>(), what[0]];
         foreach (string more in what.Skip(1)) yield return [.. Enumerable.Repeat("", columns - 1), more];
     }
 
-    private static string By(JsonObject entry) => ($"{entry["user"]}", $"{entry["program"]}") switch
+    private static string By(ListedEntry entry) => (entry.User, entry.Program) switch
     {
-        ("", _) => $"{entry["type"]}" is "created" or "changed" or "deleted" ? "unknown" : "",
+        ("", _) => entry.IsWrite ? "unknown" : "",
         (var user, "" or "unknown") => user,
         var (user, program) => $"{user} ({program})",
     };
 
-    private string Subject(JsonNode? subject)
-    {
-        if (subject is null) return "";
-        var name = new ObjectName($"{subject["group"]}", "", "", $"{subject["kind"]}", $"{subject["namespace"]}", $"{subject["name"]}");
-        return $"{Undo.WordsOf(namespaces ? name : name with { Namespace = "" })}";
-    }
+    private string Subject(ObjectName? name) => name is null ? "" : $"{Undo.WordsOf(namespaces ? name : name with { Namespace = "" })}";
 
-    private IEnumerable<string> What(JsonObject entry)
+    private IEnumerable<string> What(ListedEntry entry)
     {
-        (string type, string summary) = ($"{entry["type"]}", $"{entry["summary"]}");
-        string[] changes = [.. (entry["changes"] as JsonArray ?? []).OfType<JsonObject>().SelectMany(Describe)];
-        string[] lines = [.. (entry["lines"] as JsonArray ?? []).Select(line => $"  | {Cut($"{line}", LongestLine)}")];
+        (string type, string summary) = (entry.Type, entry.Summary);
+        string[] changes = [.. entry.Changes.SelectMany(Describe)];
+        string[] lines = [.. entry.Lines.Select(line => $"  | {Cut(line, LongestLine)}")];
         if (changes.Length == 0) yield return summary.Length == 0 ? type : type is "crashed" or "changed" ? $"{type}: {summary}" : summary;
         bool isCut = !wide && changes.Length > DetailsShown + 1;
         foreach (string change in isCut ? changes.Take(DetailsShown) : changes) yield return change;
         if (isCut) yield return $"({changes.Length - DetailsShown} more lines; -o wide shows them)";
         foreach (string line in wide ? lines : lines.TakeLast(DetailsShown)) yield return line;
-        if (wide && entry["undo"]?["command"] is { } undo) yield return $"undo: {undo}";
+        if (wide && entry.Undo?.Command is { Length: > 0 } undo) yield return $"undo: {undo}";
     }
 
-    private IEnumerable<string> Describe(JsonObject change)
+    private IEnumerable<string> Describe(ListedChange change)
     {
-        string path = $"{change["path"]}";
+        string path = change.Path;
         // A custom resource may have a field whose row would look like that of the command.
         if (path.TrimStart().StartsWith("undo", StringComparison.OrdinalIgnoreCase)) path = "." + path;
-        if (change["omitted"] is not null) return [path];
-        return change["lines"] is JsonArray lines
-            ? [$"{path}:", .. lines.Select(line => $"  {Cut($"{line}", LongestLine)}")]
-            : [$"{path}: {Value(change["before"])} -> {Value(change["after"])}"];
+        if (change.Omitted is not null) return [path];
+        return change.Lines is { } lines
+            ? [$"{path}:", .. lines.Select(line => $"  {Cut(line, LongestLine)}")]
+            : [$"{path}: {Value(change.Before)} -> {Value(change.After)}"];
     }
 
     private string Value(JsonNode? value) => Cut(FieldChange.Show(value), LongestValue);
