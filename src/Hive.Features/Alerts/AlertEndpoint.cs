@@ -39,24 +39,18 @@ internal sealed class AlertEndpoint(StoreClient store, AlertRecords records, Cou
         };
     }
 
-    private static JsonObject Describe(Audience audience, Ledger ledger, DateTimeOffset now) => new()
+    private static JsonObject Describe(Audience audience, Ledger ledger, DateTimeOffset now)
     {
-        ["receivers"] = new JsonArray([.. audience.Receivers.Select(
-            one => Describe(one, one.Problem() ?? ledger.Failing.Find(failing => failing.Name == one.Name)?.Problem))]),
-        ["alerts"] = new JsonArray([.. ledger.Incidents.Where(one => one.Ended is null).Select(one => new JsonObject
-        {
-            ["namespace"] = one.Topic.Namespace,
-            ["object"] = one.Topic.Name,
-            ["rule"] = one.Rule,
-            ["since"] = one.Began,
-            ["silenced"] = audience.IsSilenced(one, now),
-            ["told"] = new JsonArray([.. one.Told.Select(name => JsonValue.Create(name))]),
-        })]),
-        ["silences"] = new JsonArray([.. audience.Silences.Where(one => one.Until > now).Select(Describe)]),
-    };
+        string? ProblemOf(Receiver one) => one.Problem() ?? ledger.Failing.Find(failing => failing.Name == one.Name)?.Problem;
+        OpenAlert Describe(Incident one) =>
+            new(one.Topic.Namespace, one.Topic.Name, one.Rule, one.Began, audience.IsSilenced(one, now), [.. one.Told]);
 
-    private static JsonObject Describe(Receiver receiver, string? problem) =>
-        new() { ["name"] = receiver.Name, ["kind"] = receiver.Kind, ["problem"] = problem };
+        var overview = new AlertOverview(
+            [.. audience.Receivers.Select(one => new ReceiverState(one.Name, one.Kind, ProblemOf(one)))],
+            [.. ledger.Incidents.Where(one => one.Ended is null).Select(Describe)],
+            [.. audience.Silences.Where(one => one.Until > now)]);
+        return JsonSerializer.SerializeToNode(overview, AlertAnswerJson.Default.AlertOverview)!.AsObject();
+    }
 
     private static JsonObject Describe(Silence silence) => JsonSerializer.SerializeToNode(silence, AlertJson.Default.Silence)!.AsObject();
 
@@ -65,19 +59,18 @@ internal sealed class AlertEndpoint(StoreClient store, AlertRecords records, Cou
         string name = request.Query.Text("receiver");
         Receiver[] chosen = [.. audience.Receivers.Where(one => name.Length == 0 || one.Name == name)];
         if (chosen.Length == 0) return StatusErrors.BadRequest($"{$"there is no receiver {name}".TrimEnd()}; `hive alert add` adds one");
-        JsonObject[] results = await Task.WhenAll(chosen.Select(one => TestAsync(request, one)));
-        return new JsonObject { ["receivers"] = new JsonArray([.. results]) };
+        ReceiverState[] results = await Task.WhenAll(chosen.Select(one => TestAsync(request, one)));
+        return JsonSerializer.SerializeToNode(new ReceiverTests(results), AlertAnswerJson.Default.ReceiverTests)!.AsObject();
     }
 
     /// <summary>Some servers refuse a message with the status 200. Their answer may quote a token, so only administrators get it.</summary>
-    private async Task<JsonObject> TestAsync(ApiRequest request, Receiver receiver)
+    private async Task<ReceiverState> TestAsync(ApiRequest request, Receiver receiver)
     {
         string answer = "";
         Action<string>? quote = request.User.IsSuperuser ? text => answer = text : null;
         var message = Message.Test(receiver, request.User.Name, time.GetUtcNow());
-        JsonObject result = Describe(receiver, await courier.SendAsync(message, quote, request.Cancellation));
-        if (answer.Length > 0) result["answer"] = answer;
-        return result;
+        string? problem = await courier.SendAsync(message, quote, request.Cancellation);
+        return new(receiver.Name, receiver.Kind, problem, answer.Length > 0 ? answer : null);
     }
 
     private async Task<Outcome<JsonObject>> SilenceAsync(ApiRequest request)

@@ -1,8 +1,9 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using Hive.Alerts;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Context;
+using Hive.Primitives;
 using Hive.Terminal;
 
 namespace Hive.Commands.Alerting;
@@ -17,7 +18,7 @@ internal static class AlertCommands
         ReceiverCommands.Add(), ReceiverCommands.Remove(), List(), Test(), Silence(), Unsilence(),
     };
 
-    public static IEnumerable<JsonNode> Items(ApiAnswer answer, string list) => (answer.Body?[list] as JsonArray ?? []).OfType<JsonNode>();
+    public static AlertOverview OverviewOf(ApiAnswer answer) => LenientJson.Read(answer.Body, AlertAnswerJson.Default.AlertOverview);
 
     public static int Complain(ApiAnswer answer) => answer.Code == 404
         ? throw new UsageException("the queen that answered is of a release without alerts; upgrade all queens first")
@@ -32,7 +33,7 @@ internal static class AlertCommands
             OutputForm chosen = Output.ParseForm(parsed.GetValue(form) ?? "table");
             ApiAnswer answer = await context.Client.GetAsync(Route, cancellation);
             if (answer is not { Ok: true, Body: { } body }) return Complain(answer);
-            if (!Output.TryWrite(chosen, body)) Print(answer);
+            if (!Output.TryWrite(chosen, body)) Print(OverviewOf(answer));
             return 0;
         }));
         return command;
@@ -46,12 +47,13 @@ internal static class AlertCommands
         {
             ApiAnswer answer = await context.Client.CreateAsync(PathOf("test", ("receiver", parsed.GetValue(name))), [], cancellation);
             if (!answer.Ok) return Complain(answer);
-            foreach (JsonNode one in Items(answer, "receivers"))
+            ReceiverTests tests = LenientJson.Read(answer.Body, AlertAnswerJson.Default.ReceiverTests);
+            foreach (ReceiverState one in tests.Receivers)
             {
-                Console.WriteLine(one["problem"] is { } problem ? $"{one["name"]}: FAILED: {problem}" : $"{one["name"]}: accepted");
-                if (one["answer"] is { } words) await Console.Error.WriteLineAsync(TerminalText.Line($"  its answer: {words}"));
+                Console.WriteLine(one.Problem is null ? $"{one.Name}: accepted" : $"{one.Name}: FAILED: {one.Problem}");
+                if (one.Answer is not null) await Console.Error.WriteLineAsync(TerminalText.Line($"  its answer: {one.Answer}"));
             }
-            return Items(answer, "receivers").Any(one => one["problem"] is not null) ? CommandContext.Failed : 0;
+            return tests.Receivers.Any(one => one.Problem is not null) ? CommandContext.Failed : 0;
         }));
         return command;
     }
@@ -80,9 +82,10 @@ internal static class AlertCommands
             string path = PathOf("silences", ("for", parsed.GetValue(length)), ("namespace", space), ("object", subject),
                 ("rule", parsed.GetValue(rule)), ("reason", parsed.GetValue(reason)));
             ApiAnswer answer = await context.Client.CreateAsync(path, [], cancellation);
-            if (answer is not { Ok: true, Body: { } silence }) return Complain(answer);
-            string end = ShellCommand.Cite($"hive alert unsilence {silence["id"]}");
-            Console.WriteLine($"silenced until {TimeOf(silence["until"])}: {ScopeOf(silence)}; {end} ends that earlier");
+            if (answer is not { Ok: true, Body: { } body }) return Complain(answer);
+            Silence silence = LenientJson.Read(body, AlertAnswerJson.Default.Silence);
+            string end = ShellCommand.Cite($"hive alert unsilence {silence.Id}");
+            Console.WriteLine($"silenced until {TimeOf(silence.Until)}: {ScopeOf(silence)}; {end} ends that earlier");
             await new SilenceSpelling(context, cancellation).WarnAsync(space, parsed.GetValue(what), parsed.GetValue(rule));
             return 0;
         }));
@@ -116,29 +119,32 @@ internal static class AlertCommands
     private static string PathOf(string part, params (string Name, string? Value)[] query) =>
         $"{Route}/{part}?{string.Join('&', query.Select(one => $"{one.Name}={Uri.EscapeDataString(one.Value ?? "")}"))}";
 
-    private static void Print(ApiAnswer answer)
+    private static void Print(AlertOverview overview)
     {
-        void Table(string list, string none, string[] header, Func<JsonNode, string[]> row)
+        static void Table(string none, string[] header, string[][] rows)
         {
-            if (Items(answer, list).Any()) Output.Columns(Console.Out, header, [.. Items(answer, list).Select(row)]);
+            if (rows.Length > 0) Output.Columns(Console.Out, header, rows);
             else Console.WriteLine(none);
         }
-        Table("receivers", "No receiver gets alerts; `hive alert add` adds one.", ["RECEIVER", "KIND", "PROBLEM"],
-            one => [$"{one["name"]}", $"{one["kind"]}", $"{one["problem"]}"]);
+        Table("No receiver gets alerts; `hive alert add` adds one.", ["RECEIVER", "KIND", "PROBLEM"], [.. overview.Receivers.Select(Row)]);
         Console.WriteLine();
-        Table("alerts", "No alert is open.", ["ALERT", "NAMESPACE", "RULE", "SINCE", "SILENCED", "TOLD"], one =>
-            [$"{one["object"]}", $"{one["namespace"]}", $"{one["rule"]}", TimeOf(one["since"]), $"{one["silenced"]}",
-                string.Join(',', (one["told"] as JsonArray ?? []).Select(name => $"{name}"))]);
+        Table("No alert is open.", ["ALERT", "NAMESPACE", "RULE", "SINCE", "SILENCED", "TOLD"], [.. overview.Alerts.Select(Row)]);
         Console.WriteLine();
-        Table("silences", "Nothing is silenced.", ["SILENCE", "FOR", "UNTIL", "BY", "REASON"],
-            one => [$"{one["id"]}", ScopeOf(one), TimeOf(one["until"]), $"{one["user"]}", $"{one["reason"]}"]);
+        Table("Nothing is silenced.", ["SILENCE", "FOR", "UNTIL", "BY", "REASON"], [.. overview.Silences.Select(Row)]);
     }
 
-    private static string ScopeOf(JsonNode silence)
+    private static string[] Row(ReceiverState receiver) => [receiver.Name, receiver.Kind, receiver.Problem ?? ""];
+
+    private static string[] Row(OpenAlert alert) =>
+        [alert.Subject, alert.Namespace, alert.Rule, TimeOf(alert.Since), alert.Silenced ? "true" : "false", string.Join(',', alert.Told)];
+
+    private static string[] Row(Silence silence) => [silence.Id, ScopeOf(silence), TimeOf(silence.Until), silence.User, silence.Reason];
+
+    private static string ScopeOf(Silence silence)
     {
-        string? Part(string before, string field) => $"{silence[field]}" is { Length: > 0 } value ? before + value : null;
-        return (Part("", "subject") ?? "everything") + Part(" in ", "namespace") + Part(" with the rule ", "rule");
+        static string? Part(string before, string value) => value.Length > 0 ? before + value : null;
+        return (Part("", silence.Subject) ?? "everything") + Part(" in ", silence.Namespace) + Part(" with the rule ", silence.Rule);
     }
 
-    private static string TimeOf(JsonNode? time) => (DateTimeOffset?)time is { } known ? MomentText.Show(known) : "";
+    private static string TimeOf(DateTimeOffset? time) => time is { } known ? MomentText.Show(known) : "";
 }

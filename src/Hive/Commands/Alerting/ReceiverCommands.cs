@@ -78,7 +78,7 @@ internal static class ReceiverCommands
         if (receiver.Problem() is { } problem) throw new UsageException($"the receiver cannot be used: {problem}");
         ApiAnswer known = await client.GetAsync(AlertCommands.Route, cancellation);
         if (!known.Ok) return AlertCommands.Complain(known);
-        if (!replaces && AlertCommands.Items(known, "receivers").Any(one => $"{one["name"]}" == receiver.Name))
+        if (!replaces && AlertCommands.OverviewOf(known).Receivers.Any(one => one.Name == receiver.Name))
         {
             throw new UsageException($"there is a receiver {receiver.Name} already; give another --name, or --replace");
         }

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Context;
 using Hive.Diagnoses;
@@ -29,6 +30,6 @@ internal sealed class SilenceSpelling(CommandContext context, CancellationToken 
     private async Task<string[]?> ListAsync(string path)
     {
         ApiAnswer answer = await context.Client.GetAsync(path, cancellation);
-        return answer.Ok ? [.. AlertCommands.Items(answer, "items").Select(item => $"{item["metadata"]?["name"]}")] : null;
+        return answer.Ok ? [.. (answer.Body?["items"] as JsonArray ?? []).Select(item => $"{item?["metadata"]?["name"]}")] : null;
     }
 }
