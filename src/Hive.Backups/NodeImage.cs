@@ -1,7 +1,7 @@
 using System.Net;
-using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
+using Hive.Objects.Contracts;
 using Hive.Transfer.Volumes;
 
 namespace Hive.Backups;
@@ -16,9 +16,10 @@ internal sealed record NodeImage(KubernetesClient Client, string Node, string Im
     public async Task<string?> FindVersionAsync(string? digest, CancellationToken cancellation)
     {
         ApiAnswer answer = await Client.GetAsync(PathOf("", digest), cancellation);
-        if (answer is not { Ok: true, Body: { } facts }) return null;
-        if (digest is not null) return facts["missing"] is JsonArray { Count: 0 } ? digest : null;
-        return (bool?)facts["shared"] == true ? (string?)facts["id"] : null;
+        if (!answer.Ok) return null;
+        var present = NodeImageAnswer.Read(answer.Body);
+        if (digest is not null) return present.Missing is [] ? digest : null;
+        return present.Shared ? present.Id : null;
     }
 
     /// <exception cref="BackupException">The node does not give it.</exception>

@@ -6,6 +6,7 @@ using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Terminal;
 
 namespace Hive.Commands;
@@ -31,7 +32,7 @@ internal static class ConfigCommands
             if (!answer.Ok) return Complain(answer);
             if (only is null) PrintAll(answer);
             else Output.Lines(ValueOf(answer, only));
-            foreach (JsonNode? problem in answer.Body?["problems"] as JsonArray ?? [])
+            foreach (string problem in SettingsAnswer.Read(answer.Body).Problems)
             {
                 await Console.Error.WriteLineAsync($"Warning: {problem}");
             }
@@ -82,7 +83,7 @@ internal static class ConfigCommands
     {
         const string Name = LoginEndpoint.SecretName;
         ApiAnswer settings = await context.Client.GetAsync(SettingsEndpoint.Path, cancellation);
-        string before = $"{settings.Body?["chosen"]?[OidcSettings.Issuer.Name]}";
+        string before = SettingsAnswer.Read(settings.Body).Chosen.GetValueOrDefault(OidcSettings.Issuer.Name, "");
         if (before.Length == 0 || before.TrimEnd('/') == issuer.TrimEnd('/')) return;
         ApiAnswer secret = await context.Client.GetAsync($"/api/v1/namespaces/kube-system/secrets/{Name}", cancellation);
         if (!secret.Ok) return;
@@ -124,7 +125,7 @@ internal static class ConfigCommands
     private static Setting Named(string name) => SettingTable.Find(name) ?? throw new UsageException(SettingTable.Unknown(name));
 
     private static string ValueOf(ApiAnswer answer, Setting setting) =>
-        TerminalText.Escape((string?)answer.Body?["chosen"]?[setting.Name] ?? setting.Default);
+        TerminalText.Escape(SettingsAnswer.Read(answer.Body).Chosen.GetValueOrDefault(setting.Name, setting.Default));
 
     private static string Cut(string value) => value.Length <= WidestValue ? value : value[..(WidestValue - 3)] + "...";
 

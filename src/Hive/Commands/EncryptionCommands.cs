@@ -1,11 +1,14 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Security.Cryptography;
+using System.Text.Json;
 using System.Text.Json.Nodes;
+using Hive.Api.Encryption;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Objects;
+using Hive.Primitives;
 using Hive.Terminal;
 
 namespace Hive.Commands;
@@ -32,31 +35,20 @@ internal static class EncryptionCommands
         var command = new Command("status", "Show which key encrypts, who has which keys, and how many Secrets need each") { form };
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
-            (string Queen, ApiAnswer Answer)[] queens = await Task.WhenAll(
-                context.Settings.Queens.Select(async queen =>
-                    (queen, await SendAsync(context, queen, HttpMethod.Get, Path, null, cancellation))));
+            QueenKeys[] queens = await Task.WhenAll(context.Settings.Queens.Select(queen => AskAsync(context, queen, cancellation)));
+            SortedDictionary<string, int>? secrets = queens.Select(queen => queen.Told?.Objects).FirstOrDefault(told => told is not null);
             var all = new JsonObject
             {
-                ["queens"] = new JsonArray([.. queens.Select(each => (JsonNode)new JsonObject
-                {
-                    ["address"] = new Uri(each.Queen).Authority,
-                    ["writing"] = each.Answer.Ok
-                        ? (string?)each.Answer.Body?["writing"] ?? "none, so new Secrets are not encrypted"
-                        : each.Answer.Message,
-                    ["keys"] = each.Answer.Body?["keys"]?.DeepClone(),
-                })]),
-                ["secrets"] = queens.FirstOrDefault(each => each.Answer.Ok).Answer?.Body?["objects"]?.DeepClone(),
+                ["queens"] = new JsonArray([.. queens.Select(queen => queen.ToJson())]),
+                ["secrets"] = JsonSerializer.SerializeToNode(secrets, ServerJson.Default.SortedDictionaryStringInt32!),
             };
-            int code = queens.All(each => each.Answer.Ok) ? 0 : CommandContext.Failed;
+            int code = queens.All(queen => queen.Answer.Ok) ? 0 : CommandContext.Failed;
             if (Output.TryWrite(Output.ParseForm(parsed.GetValue(form) ?? "table"), all)) return code;
             Output.Columns(Console.Out, ["QUEEN", "ENCRYPTS WITH", "HAS"],
-                [.. all["queens"]!.AsArray()
-                    .Select(queen => (IReadOnlyList<string>)[$"{queen!["address"]}", $"{queen["writing"]}",
-                        string.Join(", ", queen["keys"]?.AsArray().Select(key => $"{key}") ?? [])])]);
+                [.. queens.Select(queen => new[] { queen.Address, queen.Writing, string.Join(", ", queen.Told?.Keys ?? []) })]);
             Console.WriteLine();
             Output.Columns(Console.Out, ["SECRETS", "KEY"],
-                [.. (all["secrets"] as JsonObject ?? []).Select(
-                    each => (IReadOnlyList<string>)[$"{each.Value}", each.Key.Length == 0 ? "not encrypted" : each.Key])]);
+                [.. (secrets ?? []).Select(each => new[] { $"{each.Value}", each.Key.Length == 0 ? "not encrypted" : each.Key })]);
             return code;
         }));
         return command;
@@ -120,12 +112,12 @@ internal static class EncryptionCommands
     {
         foreach (string queen in context.Settings.Queens)
         {
-            ApiAnswer answer = await SendAsync(context, queen, HttpMethod.Get, Path, null, cancellation);
-            if (!answer.Ok)
+            QueenKeys keys = await AskAsync(context, queen, cancellation);
+            if (keys.Told is not { Members: var members })
             {
-                throw new UsageException($"every queen must answer, because each needs the keys, and {queen} does not: {answer.Message}");
+                throw new UsageException(
+                    $"every queen must answer, because each needs the keys, and {queen} does not: {keys.Answer.Message}");
             }
-            int members = (int?)answer.Body?["members"] ?? 0;
             if (members != context.Settings.Queens.Count)
             {
                 throw new UsageException(
@@ -154,12 +146,15 @@ internal static class EncryptionCommands
                 throw new UsageException(
                     $"{done} Secrets were encrypted again, then: {answer.Message}. `hive encryption rewrite` continues");
             }
-            int left = (int?)answer.Body?["left"] ?? 0;
-            done += (int?)answer.Body?["rewritten"] ?? 0;
+            (int rewritten, int left) = LenientJson.Read(answer.Body, ServerJson.Default.RewriteAnswer);
+            done += rewritten;
             Console.WriteLine($"{done} of {done + left} Secrets are encrypted again");
             if (left == 0) return;
         }
     }
+
+    private static async Task<QueenKeys> AskAsync(CommandContext context, string queen, CancellationToken cancellation) =>
+        new(new Uri(queen).Authority, await SendAsync(context, queen, HttpMethod.Get, Path, null, cancellation));
 
     private static async Task<ApiAnswer> SendAsync(
         CommandContext context, string queen, HttpMethod method, string path, JsonObject? body, CancellationToken cancellation)
@@ -184,4 +179,19 @@ internal static class EncryptionCommands
         MemberFiles.Find(null, context.ProfileFile, ConsoleReporter.Instance.Warn) is { } files && Directory.Exists(files.Certificates)
             ? new EncryptionKeyFile(System.IO.Path.Combine(files.Certificates, EncryptionKeyFile.FileName))
             : null;
+
+    private sealed record QueenKeys(string Address, ApiAnswer Answer)
+    {
+        /// <summary>Null if the queen has refused, or does not answer.</summary>
+        public EncryptionAnswer? Told { get; } = Answer.Ok ? LenientJson.Read(Answer.Body, ServerJson.Default.EncryptionAnswer) : null;
+
+        public string Writing => Told is null ? Answer.Message : Told.Writing ?? "none, so new Secrets are not encrypted";
+
+        public JsonObject ToJson() => new()
+        {
+            ["address"] = Address,
+            ["writing"] = Writing,
+            ["keys"] = Told is null ? null : new JsonArray([.. Told.Keys.Select(key => (JsonNode)key)]),
+        };
+    }
 }

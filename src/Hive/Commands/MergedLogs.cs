@@ -27,16 +27,16 @@ internal sealed class MergedLogs(CommandContext context, string space, IReadOnly
         (string pod, string selector) = await ChooseAsync(word, cancellation);
         ApiAnswer answer = await ReadAsync(pod, selector, cancellation);
         if (answer is { Code: 404 } or { Ok: true, Body: null }) throw new RefusalException("--since needs queens of version 0.3.0");
-        JsonObject merged = RefusalException.Demand(answer);
+        var merged = MergedLogAnswer.Read(RefusalException.Demand(answer));
         bool hasLines = Print(merged);
-        bool isComplete = merged["notes"] is not JsonArray { Count: > 0 };
+        bool isComplete = merged.Notes.Count == 0;
         if (!hasLines && isComplete) await Console.Error.WriteLineAsync($"No node has lines of {word} from that time.");
         return 0;
     }
 
     /// <summary>Prints what the nodes have kept of a pod that is gone. Returns false if there is nothing.</summary>
     public async Task<bool> TryPrintFormerAsync(string pod, CancellationToken cancellation) =>
-        await ReadAsync(pod, "", cancellation) is { Ok: true, Body: { } merged } && Print(merged);
+        await ReadAsync(pod, "", cancellation) is { Ok: true, Body: { } merged } && Print(MergedLogAnswer.Read(merged));
 
     private Task<ApiAnswer> ReadAsync(string pod, string selector, CancellationToken cancellation)
     {
@@ -64,20 +64,23 @@ internal sealed class MergedLogs(CommandContext context, string space, IReadOnly
         return LabelQuery.TryCompile(HiveJson.Read<LabelSelector>(HiveJson.WriteNode(whole)).Value, out var query) ? $"{query}" : null;
     }
 
-    private bool Print(JsonObject merged)
+    private bool Print(MergedLogAnswer merged)
     {
-        JsonObject[] lines = [.. (merged["lines"] as JsonArray ?? []).OfType<JsonObject>()];
-        bool hasSeveralContainers = lines.DistinctBy(line => $"{line["container"]}").Count() > 1;
+        bool hasSeveralContainers = merged.Lines.DistinctBy(line => line.Container).Count() > 1;
         // As with the log of one pod, the colours of a program pass.
         using (var output = new StreamWriter(Console.OpenStandardOutput()))
         {
-            foreach (JsonObject line in lines)
+            foreach (PodLogLine line in merged.Lines)
             {
-                string origin = hasSeveralContainers ? $"{line["pod"]}/{line["container"]}" : $"{line["pod"]}";
-                output.WriteLine($"{(showsTimes ? $"{line["time"]} " : "")}{origin} | {line["text"]}");
+                string origin = hasSeveralContainers ? $"{line.Pod}/{line.Container}" : line.Pod;
+                string time = showsTimes ? $"{TimeOf(line)} " : "";
+                output.WriteLine($"{time}{origin} | {line.Text}");
             }
         }
-        foreach (JsonNode? note in merged["notes"] as JsonArray ?? []) Console.Error.WriteLine($"Warning: {note}");
-        return lines.Length > 0;
+        foreach (string note in merged.Notes) Console.Error.WriteLine($"Warning: {note}");
+        return merged.Lines.Count > 0;
     }
+
+    private static string TimeOf(PodLogLine line) =>
+        line.Time.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ss.FFFFFFFZ", CultureInfo.InvariantCulture);
 }

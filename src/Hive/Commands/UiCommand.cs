@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Context;
+using Hive.Objects.Contracts;
 
 namespace Hive.Commands;
 
@@ -36,8 +37,9 @@ internal static class UiCommand
             ApiAnswer link = await client.CreateAsync("/hive/v1/browser-session", [], cancellation);
             if (link.Code is 403 or 404) return await PrintAccountLinkAsync(client, queen, cancellation);
             if (!link.Ok) return CommandContext.Complain(link, "the link");
-            Console.WriteLine($"{queen}/ui/#token={link.Body?["token"]}&namespace={Uri.EscapeDataString(context.Settings.Namespace)}");
-            await ExplainAsync($"{link.Body?["user"]}");
+            (string token, string user) = BrowserLink.Read(link.Body);
+            Console.WriteLine($"{queen}/ui/#token={token}&namespace={Uri.EscapeDataString(context.Settings.Namespace)}");
+            await ExplainAsync(user);
             return 0;
         }));
         return command;

@@ -5,6 +5,7 @@ using Hive.Backups;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Platform;
 using Hive.Terminal;
 using Hive.Transfer.Volumes;
@@ -105,7 +106,7 @@ internal static class RepositoryOptions
     public static async Task<string> SettingAsync(KubernetesClient client, CancellationToken cancellation)
     {
         ApiAnswer settings = await client.GetAsync(SettingsEndpoint.Path, cancellation);
-        return $"{VolumeObjects.Demand(settings)["chosen"]?[SettingTable.BackupRepository.Name]}";
+        return SettingsAnswer.Read(VolumeObjects.Demand(settings)).Chosen.GetValueOrDefault(SettingTable.BackupRepository.Name, "");
     }
 
     private static (string, Option<string?>) FileOf(string entry, string description) =>

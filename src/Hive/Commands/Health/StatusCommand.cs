@@ -5,6 +5,7 @@ using Hive.Client.Etcd;
 using Hive.Client.Kubernetes;
 using Hive.Context;
 using Hive.Features.Queens;
+using Hive.Objects.Contracts;
 using Hive.Terminal;
 
 namespace Hive.Commands.Health;
@@ -158,12 +159,13 @@ internal static class StatusCommand
             var body = new JsonObject { ["text"] = parsed.GetValue(text) };
             ApiAnswer answer = await context.Client.SendAsync(HttpMethod.Post, "/submit_task", body, KubernetesClient.Json,
                 KubernetesClient.Json, cancellation);
+            var told = SubmitAnswer.Read(answer.Body);
             if (!answer.Ok)
             {
-                await Console.Error.WriteLineAsync($"hive: the task was not executed: {(string?)answer.Body?["reason"] ?? answer.Message}");
+                await Console.Error.WriteLineAsync($"hive: the task was not executed: {told.Reason ?? answer.Message}");
                 return CommandContext.Failed;
             }
-            Console.WriteLine($"{answer.Body?["result"]}: printed by {answer.Body?["drone"]} (task {answer.Body?["task"]})");
+            Console.WriteLine($"{told.Result}: printed by {told.Drone} (task {told.Task})");
             return 0;
         }));
         return new Command("task", "Send small tasks to drones") { submit };

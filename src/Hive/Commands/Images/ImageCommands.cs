@@ -10,6 +10,7 @@ using Hive.Drone.Shell;
 using Hive.Images.Pushed;
 using Hive.Images.Store;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Terminal;
 
 namespace Hive.Commands.Images;
@@ -140,10 +141,11 @@ internal static class ImageCommands
         foreach (string node in nodes)
         {
             ApiAnswer answer = await context.Client.GetAsync(PathOf(node, image), cancellation);
-            if (answer.Ok && (string?)answer.Body?["id"] == local.Id)
+            var present = NodeImageAnswer.Read(answer.Body);
+            if (answer.Ok && present.Id == local.Id)
             {
                 Console.WriteLine($"{node} already has the image");
-                if ((bool?)answer.Body?["shared"] == true) source ??= node;
+                if (present.Shared) source ??= node;
             }
             else missing.Enqueue(node);
         }

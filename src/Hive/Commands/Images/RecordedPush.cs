@@ -1,8 +1,8 @@
-using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Context;
 using Hive.Images;
 using Hive.Images.Pushed;
+using Hive.Objects.Contracts;
 using Hive.Terminal;
 
 namespace Hive.Commands.Images;
@@ -36,8 +36,9 @@ internal sealed class RecordedPush(KubernetesClient client, string image, Archiv
                 continue;
             }
             answering.Add(node);
-            if (state.Code is 404 or 501 || (state.Ok && state.Body?["missing"] is null)) return null;
-            if (state.Ok && (bool?)state.Body?["installed"] == true) _installed.Add(node);
+            var present = NodeImageAnswer.Read(state.Body);
+            if (state.Code is 404 or 501 || (state.Ok && present.Missing is null)) return null;
+            if (state.Ok && present.Installed) _installed.Add(node);
         }
         var waiting = new Queue<string>(answering.OrderByDescending(_installed.Contains));
         string? source = null;
@@ -64,9 +65,9 @@ internal sealed class RecordedPush(KubernetesClient client, string image, Archiv
         {
             ApiAnswer state = await client.GetAsync(PathOf(node, blobs.Version), cancellation);
             if (!state.Ok) return ImageCommands.Tell(node, state);
-            foreach (JsonNode? missing in state.Body?["missing"] as JsonArray ?? [])
+            foreach (string missing in NodeImageAnswer.Read(state.Body).Missing ?? [])
             {
-                ApiAnswer sent = await SendAsync(node, Digest.Parse($"{missing}"), cancellation);
+                ApiAnswer sent = await SendAsync(node, Digest.Parse(missing), cancellation);
                 if (!sent.Ok) return ImageCommands.Tell(node, sent);
             }
         }

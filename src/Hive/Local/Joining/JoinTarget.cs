@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Hive.Configuration;
+using Hive.Context;
 using Hive.Platform;
 using Hive.Platform.Certificates;
 using Hive.Primitives;
@@ -86,6 +87,6 @@ internal sealed record JoinTarget(Uri[] Queens, X509Certificate2 Authority, IPAd
         };
         using var http = new HttpClient(handler) { Timeout = ConnectPatience * 2 };
         string answer = await http.GetStringAsync(new Uri($"http://{queen.Authority}/hive/v1/authority"), cancellation);
-        return (X509Certificate2.CreateFromPem((string?)DeepJson.Parse(answer)?["ca"] ?? ""), own);
+        return (X509Certificate2.CreateFromPem(LenientJson.Read(DeepJson.Parse(answer), ServerJson.Default.AuthorityAnswer).Ca), own);
     }
 }

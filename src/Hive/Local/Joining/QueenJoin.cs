@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Hive.Api.Drones;
+using Hive.Api.Queens;
 using Hive.Client.Connections;
 using Hive.Client.Etcd;
 using Hive.Client.Kubernetes;
@@ -11,6 +12,7 @@ using Hive.Context;
 using Hive.Objects;
 using Hive.Platform;
 using Hive.Platform.Certificates;
+using Hive.Primitives;
 using Hive.Terminal;
 using Hive.Transfer.Volumes;
 
@@ -41,7 +43,7 @@ internal static class QueenJoin
         JoinTarget target, JoinPlace place, QueenEntry self, DroneEntry? drone, CancellationToken cancellation)
     {
         await ListenAddresses.WaitUntilFreeAsync(self.Name, self.Listens, ListenAddresses.Timeout, cancellation);
-        JsonObject grant = await AskAsync(target, self, drone, cancellation);
+        QueenGrant grant = await AskAsync(target, self, drone, cancellation);
         using var leftovers = new UnfinishedJoin(place);
         try
         {
@@ -55,9 +57,9 @@ internal static class QueenJoin
     }
 
     private static async Task EnterAsync(
-        JoinTarget target, JoinPlace place, QueenEntry self, DroneEntry? drone, JsonObject grant, CancellationToken cancellation)
+        JoinTarget target, JoinPlace place, QueenEntry self, DroneEntry? drone, QueenGrant grant, CancellationToken cancellation)
     {
-        EncryptionKeys keys = EncryptionKeys.Parse($"{grant["encryptionKeys"]}", out string? problem);
+        EncryptionKeys keys = EncryptionKeys.Parse(grant.EncryptionKeys, out string? problem);
         if (problem is not null)
         {
             throw new UsageException(
@@ -66,7 +68,7 @@ internal static class QueenJoin
         PrivateFiles.CreateFolder(place.Folder);
         // Use a temporary name, because the final name would mean that the machine has joined.
         string unfinished = Path.Combine(place.Folder, "joining.json");
-        await File.WriteAllTextAsync(unfinished, $"{grant["cluster"]}", cancellation);
+        await File.WriteAllTextAsync(unfinished, grant.Cluster, cancellation);
         ClusterFile cluster = ClusterOption.Load(unfinished, isFounded: true);
         if (drone is not null)
         {
@@ -74,9 +76,8 @@ internal static class QueenJoin
             await File.WriteAllTextAsync(unfinished, cluster.ToJson(), cancellation);
         }
         CertificateFolder certificates = ClusterCertificates.FolderOf(cluster);
-        certificates.PutAuthority($"{grant["ca"]}", $"{grant["caKey"]}");
-        certificates.Put(ClusterCertificates.ServiceAccounts,
-            new IssuedCertificate($"{grant["accountsCertificate"]}", $"{grant["accountsKey"]}"));
+        certificates.PutAuthority(grant.Ca, grant.CaKey);
+        certificates.Put(ClusterCertificates.ServiceAccounts, new IssuedCertificate(grant.AccountsCertificate, grant.AccountsKey));
         ClusterCertificates.KeyFileOf(certificates).Save(keys);
         ClusterCertificates.Ensure(cluster, TimeProvider.System.GetUtcNow());
         ClientProfile profile = ClientProfile.Load(ClusterCertificates.WriteClients(cluster, certificates).Profile);
@@ -105,14 +106,14 @@ internal static class QueenJoin
             $"{place.Name} has joined the cluster {cluster.Name} as a queen. It votes as soon as it has copied the state.");
     }
 
-    private static async Task<JsonObject> AskAsync(JoinTarget target, QueenEntry self, DroneEntry? drone, CancellationToken cancellation)
+    private static async Task<QueenGrant> AskAsync(JoinTarget target, QueenEntry self, DroneEntry? drone, CancellationToken cancellation)
     {
         using var client = new KubernetesClient(new QueenPool(target.Queens, new ClientCredentials(target.Authority, null, target.Token)));
         var wanted = new JsonObject { ["name"] = self.Name, ["peer"] = self.Peer, ["drone"] = drone?.Name };
         ApiAnswer answer = await client.SendAsync(HttpMethod.Post, "/hive/v1/join-queen", wanted, KubernetesClient.Json,
             KubernetesClient.Json, cancellation);
         return answer is { Ok: true, Body: { } grant }
-            ? grant
+            ? LenientJson.Read(grant, ServerJson.Default.QueenGrant)
             : throw new UsageException($"this machine cannot become a queen: {answer.Message}" + (answer.Code == 401
                 ? ". A queen's token works once, and expires. Get a new one with `hive token create --queen` on a queen"
                 : ""));
