@@ -1,7 +1,13 @@
+using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Commands;
+using Hive.Commands.Applying;
 using Hive.Commands.Health;
+using Hive.Commands.TimeTravel;
 using Hive.Diagnoses;
+using Hive.Features.Plans;
+using Hive.Features.Queens;
+using Hive.Objects.Contracts;
 using Hive.Timeline;
 using Xunit;
 
@@ -66,5 +72,59 @@ public sealed class AnswerToleranceTests
         var troubles = new ToldTroubles(new(200, JsonNode.Parse(answer)!.AsObject(), Client.Connections.Fate.Answered, ""));
 
         Assert.Equal(verdict, $"{troubles.OfWorkloads().Verdict}");
+    }
+
+    [Theory]
+    [InlineData("{}", "No pod would start or end.")]
+    [InlineData("""{"pods":[{"fate":"moves"},{"fate":"ends","later":1}]}""", "0 would start, 1 would end, 0 would stay pending.")]
+    public void Plan_without_marks_is_settled_and_an_unknown_fate_is_no_trouble(string answer, string summary)
+    {
+        var plan = PlanAnswer.Read(JsonNode.Parse(answer));
+        using var output = new StringWriter();
+
+        PlanText.WriteResult(output, plan);
+
+        Assert.Contains(summary, $"{output}", StringComparison.Ordinal);
+        Assert.DoesNotContain("still be changing", $"{output}", StringComparison.Ordinal);
+        Assert.False(PlanText.HasTrouble(plan));
+    }
+
+    [Fact]
+    public void Timeline_shows_an_unknown_type_and_keeps_nulls_within_values()
+    {
+        var page = TimelinePage.Read(JsonNode.Parse("""
+            {"entries":[{"type":"repaired"},{"type":"changed","changes":[{"path":".a","before":null,"after":{"b":[null]}}]}]}
+            """));
+        using var output = new StringWriter();
+
+        new TimelineTable(objects: true, namespaces: true, wide: true).Print(output, page.Entries);
+
+        Assert.Contains("repaired", $"{output}", StringComparison.Ordinal);
+        Assert.Contains(""".a: (none) -> {"b":[null]}""", $"{output}", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Missing_list_differs_from_an_empty_one_where_that_has_a_meaning()
+    {
+        Assert.Null(NodeImageAnswer.Read(JsonNode.Parse("""{"id":"a"}""")).Missing);
+        Assert.Empty(NodeImageAnswer.Read(JsonNode.Parse("""{"missing":[]}""")).Missing!);
+        Assert.Null(QueensAnswer.Read(JsonNode.Parse("""{"verdict":{"level":"later"}}""")).Queens);
+    }
+
+    [Fact]
+    public void Shared_records_keep_their_wire_form()
+    {
+        const string Queens = """
+            {"verdict":{"level":"l","text":"t"},"isCurrent":true,"lastChange":null,"revision":1,"term":2,"store":{"used":3,"quota":4},
+            "queens":[{"name":"n","address":"a","role":"r","state":"s","answers":false,"lag":null,"problem":"","isSelf":true}]}
+            """;
+        const string Placement = """
+            {"pod":"a/b","node":"","namedItsNode":false,"isThen":true,"revision":1,"best":"","stops":"","waits":"w","room":null,
+            "nodes":[{"name":"n","score":0,"reasons":["r"]}]}
+            """;
+
+        Assert.Equal(Queens.ReplaceLineEndings(""), QueensAnswer.Read(JsonNode.Parse(Queens)).ToJson().ToJsonString());
+        Assert.Equal(Placement.ReplaceLineEndings(""), Encoding.UTF8.GetString(PlacementAnswer.Read(JsonNode.Parse(Placement)).ToBytes()));
+        Assert.Equal("""{"name":"n","path":"p"}""", new BranchAnswer("n", "p", Transaction: false).ToJson().ToJsonString());
     }
 }
