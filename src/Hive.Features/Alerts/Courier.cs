@@ -48,7 +48,7 @@ internal sealed class Courier(string cluster, TimeProvider time)
         OperationCanceledException => $"no answer within {Patience.TotalSeconds:0} s",
         SocketException socket => $"it cannot be reached: {new SocketException((int)socket.SocketErrorCode).Message}",
         AuthenticationException or MailKit.Security.SslHandshakeException =>
-            "TLS fails: check scheme and port, and that its certificate is valid for its name; --authority trusts a private one",
+            "TLS fails: check scheme and port, and that its certificate is valid for its name; --cacert trusts a private one",
         MailKit.Security.AuthenticationException => "it refuses the user or the password",
         MailKit.ServiceNotAuthenticatedException => "it needs a user and a password",
         SmtpCommandException refusal => $"it answers {(int)refusal.StatusCode} ({refusal.ErrorCode})",

@@ -6,6 +6,7 @@ using Hive.Commands.Applying;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Primitives;
+using Hive.Terminal;
 using Hive.Transfer.Reading;
 
 namespace Hive.Commands;
@@ -26,7 +27,7 @@ internal static class ObjectCommands
             Description = "Delete the objects in these manifests, or the services of a Compose file",
             AllowMultipleArgumentsPerToken = true,
         };
-        var grace = new Option<int?>("--grace-period") { Description = "Seconds that a pod has to stop by itself" };
+        var grace = new Option<string?>("--grace-period") { Description = "Time that a pod has to stop by itself, such as 30s or 2m" };
         var command = new Command("delete", "Delete objects") { What, files, CommandContext.Namespace, grace, GivenFiles.RemoveOrphans };
         GivenFiles.AddOptionsTo(command);
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
@@ -39,7 +40,7 @@ internal static class ObjectCommands
                 return await ComposeRemoval.RunAsync(context, project, parsed.GetValue(GivenFiles.RemoveOrphans), cancellation);
             }
             var options = new JsonObject { ["propagationPolicy"] = "Background" };
-            if (parsed.GetValue(grace) is { } seconds) options["gracePeriodSeconds"] = seconds;
+            if (parsed.GetValue(grace) is { } period) options["gracePeriodSeconds"] = DurationText.ReadWholeSeconds(period, grace.Name);
             int code = 0;
             foreach ((string label, string path) in await TargetsAsync(context, parsed, given.Objects, cancellation))
             {

@@ -14,6 +14,15 @@ internal static class DurationText
     public static TimeSpan ReadTimeout(ParseResult parsed, Option<string> option) =>
         Read(parsed.GetValue(option) ?? "", option.Name, Second);
 
+    /// <summary>
+    /// Reads a duration, or a whole number of seconds that may be negative. A duration is rounded up,
+    /// because a grace period of zero would kill at once.
+    /// </summary>
+    public static int ReadWholeSeconds(string text, string option) =>
+        int.TryParse(text, CultureInfo.InvariantCulture, out int seconds)
+            ? seconds
+            : (int)Math.Min(Math.Ceiling(Read(text, option).TotalSeconds), int.MaxValue);
+
     /// <param name="unit">The unit of a bare number. Null refuses one, because a forgotten unit could delete too much.</param>
     /// <exception cref="UsageException">The text is no duration, or a negative one.</exception>
     public static TimeSpan Read(string text, string option, TimeSpan? unit = null)

@@ -22,7 +22,7 @@ internal static class ReceiverCommands
         var token = new Option<string?>("--token-file") { Description = "File with a bearer token, or the password of the URL's user" };
         var to = new Option<string[]>("--to") { Description = "For mail: a recipient. Can be repeated" };
         var from = new Option<string?>("--from") { Description = "For mail: the sender. Default: the first recipient" };
-        var authority = new Option<string?>("--authority") { Description = "File with the CA of its certificate, in PEM" };
+        var authority = new Option<string?>("--cacert", "--authority") { Description = "File with the CA of its certificate, in PEM" };
         var warnings = new Option<bool>("--warnings") { Description = "Also send the warnings about applications" };
         var details = new Option<bool>("--details") { Description = "Also send log lines, output of probes, and changed values" };
         var replace = new Option<bool>("--replace") { Description = "Replace the receiver that has this name" };
