@@ -39,10 +39,18 @@ public sealed record BrowserLink(string Token, string User)
     public static BrowserLink Read(JsonNode? answer) => LenientJson.Read(answer, CommandAnswerJson.Default.BrowserLink);
 }
 
+/// <summary>The part of <c>/hive/v1/drones/NODE/upgrade</c> that names all queens.</summary>
+/// <param name="Queens">Null if the server's release does not name them.</param>
+public sealed record QueenNamesAnswer(string[]? Queens)
+{
+    public static QueenNamesAnswer Read(JsonNode? answer) => LenientJson.Read(answer, CommandAnswerJson.Default.QueenNamesAnswer);
+}
+
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(SettingsAnswer))]
 [JsonSerializable(typeof(MergedLogAnswer))]
 [JsonSerializable(typeof(NodeImageAnswer))]
 [JsonSerializable(typeof(SubmitAnswer))]
 [JsonSerializable(typeof(BrowserLink))]
+[JsonSerializable(typeof(QueenNamesAnswer))]
 internal sealed partial class CommandAnswerJson : JsonSerializerContext;

@@ -149,7 +149,8 @@ internal static class RollbackCommands
     }
 
     /// <summary>A rollback leaves a newer claim as it is, because it has other data.</summary>
-    private static string WayToDeleted(ObjectKey key, ObjectVersion deletion) => key.Resource is { Group: "", Kind: "PersistentVolumeClaim" }
+    private static string WayToDeleted(ObjectKey key, ObjectVersion deletion) =>
+        key.Resource is { Group: "", Kind: "PersistentVolumeClaim" }
         ? $"{ShellCommand.Cite($"hive volume restore {key.Name} -n {key.Namespace} --as NAME")} brings the deleted data back beside it"
         : $"{ShellCommand.Cite($"hive rollback {key.Words} --to {deletion.Revision - 1}")} gives it the deleted content";
 }

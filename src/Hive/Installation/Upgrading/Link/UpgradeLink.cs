@@ -7,6 +7,7 @@ using Hive.Context;
 using Hive.Features.Upgrades;
 using Hive.Hosting;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Platform.Certificates;
 using Hive.Upgrades;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -58,7 +59,7 @@ internal sealed class UpgradeLink : IDisposable
     public async Task<string[]?> AskQueensAsync(CancellationToken cancellation)
     {
         ApiAnswer answer = await _queens.GetAsync(_route, cancellation);
-        return answer.Ok && answer.Body?["queens"] is JsonArray names ? [.. names.Select(name => $"{name}")] : null;
+        return answer.Ok ? QueenNamesAnswer.Read(answer.Body).Queens : null;
     }
 
     /// <summary>Returns null if no queen has answered.</summary>
