@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Hive.Operations.Verdicts;
+using Hive.Primitives;
 
 namespace Hive.Operations;
 
@@ -52,6 +53,7 @@ public sealed record OperationPreview(IReadOnlyList<string> Lines);
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull, GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(Delegation))]
 [JsonSerializable(typeof(FillState))]
+[JsonSerializable(typeof(FolderDigest))]
 [JsonSerializable(typeof(FolderList))]
 [JsonSerializable(typeof(FoundTroubles))]
 [JsonSerializable(typeof(OperationList))]
@@ -86,7 +88,7 @@ public sealed partial class OperationJson : JsonSerializerContext
     /// <summary>The serializer refuses null for a member, but not for an item of a list.</summary>
     private static bool HasNullItem(ReadOnlySpan<byte> json)
     {
-        var reader = new Utf8JsonReader(json);
+        Utf8JsonReader reader = DeepJson.Reader(json);
         for (JsonTokenType former = JsonTokenType.None; reader.Read(); former = reader.TokenType)
         {
             if (reader.TokenType == JsonTokenType.Null && former != JsonTokenType.PropertyName) return true;

@@ -64,6 +64,7 @@ internal sealed class VolumeEndpoints(
                 ("PUT", [var name]) => await FillAsync(context, name, context.Request.BodyReader, context.Request.Body),
                 ("POST", [var name, "offer"]) when context.Request.Query.ContainsKey("to") => await OfferAsync(context, name),
                 ("POST", [var name, "pull"]) when SourceOf(context) is { } source => await PullAsync(context, name, source),
+                ("POST", [_, "offer" or "pull"]) => (400, "an offer needs the parameter to, and a pull needs from, host and port"),
                 ("GET", [var name, "pull"]) => await AnswerAsync(context, () => DescribeFill(name)),
                 ("DELETE", [var name]) => await RemoveAsync(context, name),
                 ("POST", [var name, "archive"]) => await PackAsync(context, name),

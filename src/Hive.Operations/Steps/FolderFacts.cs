@@ -37,6 +37,9 @@ public sealed record FolderList(IReadOnlyList<FolderFacts> Volumes);
 /// <param name="Lack">Why the node cannot hold such volumes. Null if it can.</param>
 public sealed record NodeReplica(ReplicaReport? Replica = null, string? Lack = null);
 
+/// <summary>The hash of a folder's files.</summary>
+public sealed record FolderDigest(string Digest);
+
 /// <summary>Whether a drone is filling a folder.</summary>
 /// <param name="PulledBytes">Null unless the files come from another drone.</param>
 public sealed record FillState(bool IsFilling, long? PulledBytes = null);

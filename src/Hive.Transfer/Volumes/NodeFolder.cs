@@ -53,7 +53,7 @@ internal sealed record NodeFolder(KubernetesClient Client, string Node, string N
 
     /// <summary>The drone reads all files for it.</summary>
     public async Task<string> DigestAsync(CancellationToken cancellation) =>
-        (string)VolumeObjects.Demand(await Client.CreateAsync(Path + "/digest", [], cancellation))["digest"]!;
+        OperationJson.ReadAnswer<FolderDigest>(VolumeObjects.Demand(await Client.CreateAsync(Path + "/digest", [], cancellation))).Digest;
 
     /// <summary>Passes the folder's tar archive to <paramref name="read"/>. Its stream throws if the archive breaks off.</summary>
     public Task ReadAsync(Func<Stream, Task> read, CancellationToken cancellation) => ReadAsync("/archive", read, cancellation);

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Hive.Api.Documents;
 using Hive.Api.Encryption;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;

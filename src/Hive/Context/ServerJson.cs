@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Hive.Api.Documents;
 using Hive.Api.Encryption;
 using Hive.Api.Queens;
 using Hive.Objects.Contracts;

@@ -1,5 +1,5 @@
-using System.Text.Json.Nodes;
 using Hive.Context;
+using Hive.Diagnoses;
 using Hive.Operations.Verdicts;
 using Hive.Terminal;
 using Hive.Transfer.Verdicts;
@@ -40,14 +40,14 @@ internal static class RolloutWait
     public static async Task ExplainAsync(CommandContext context, IReadOnlyList<RolloutState> failures, CancellationToken cancellation)
     {
         foreach (RolloutState state in failures) await Console.Error.WriteLineAsync($"hive: {state.Target} is not ready: {state.Text}");
-        var found = new List<JsonObject>();
         var reader = new RolloutReader(context.Client, cancellation);
-        foreach (RolloutState state in failures) found.AddRange((await reader.ReadReportAsync(state.Target))["diagnoses"]!.AsArray().OfType<JsonObject>());
+        List<Diagnosis> found = [];
+        foreach (RolloutState state in failures) found.AddRange(Report.Read(await reader.ReadReportAsync(state.Target)).Diagnoses);
 
-        JsonNode[] diagnoses = [.. found.DistinctBy(one => $"{one["rule"]} {one["object"]}").Select(one => one.DeepClone())];
+        Diagnosis[] diagnoses = [.. found.DistinctBy(one => (one.Rule, one.Subject))];
         if (diagnoses.Length > 0)
         {
-            DiagnosisText.PrintReport(new JsonObject { ["diagnoses"] = new JsonArray(diagnoses) }, "");
+            DiagnosisText.PrintReport(new Report(diagnoses, Diagnoses.Health.Troubled, Note: "", Unreadable: []), title: "");
             return;
         }
         WaitTarget first = failures[0].Target;

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Hive.Diagnoses;
 using Hive.Terminal;
 using Hive.Timeline;
@@ -9,8 +8,6 @@ namespace Hive.Commands;
 internal static class DiagnosisText
 {
     private const int ShownNames = 5;
-
-    public static void PrintReport(JsonObject answer, string title) => PrintReport(Report.Read(answer), title);
 
     /// <param name="title">What was asked about. Empty for all that the caller may read.</param>
     public static void PrintReport(Report report, string title)

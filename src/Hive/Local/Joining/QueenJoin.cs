@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using Hive.Api.Documents;
 using Hive.Api.Drones;
 using Hive.Api.Queens;
 using Hive.Client.Connections;
