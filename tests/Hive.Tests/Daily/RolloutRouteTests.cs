@@ -113,7 +113,10 @@ public sealed class RolloutRouteTests(RolloutRouteTests.Site site) : IClassFixtu
             await Cluster.ApplyAsync("default", documents);
         }
 
-        public async Task DisposeAsync() => await Cluster.DisposeAsync();
+        public async Task DisposeAsync()
+        {
+            if (Cluster is not null) await Cluster.DisposeAsync();
+        }
 
         private static string ManifestOf(string name, string nodeSelector) => $$$"""
             apiVersion: apps/v1
