@@ -27,6 +27,14 @@ public sealed class DeletedVolumeController : IController
             if ((change.Is<PersistentVolume>() ?? change.Was<PersistentVolume>()) is not { } volume) return;
             if (LocalStorage.FolderOf(volume) is { } folder) Wake(view, wake, folder);
         }),
+        new(Resources.Nodes, static (in change, view, wake) =>
+        {
+            if (IsAway(change.Is<Node>()) == IsAway(change.Was<Node>())) return;
+            foreach (var map in view.All<ConfigMap>(DeletedVolume.Namespace))
+            {
+                if (DeletedVolume.Of(map.Value) is { } deleted && StandbyStorage.IsKeptFolder(deleted.Folder)) wake.Add(map.Key);
+            }
+        }),
         new(Resources.Settings, static (in _, view, wake) => Wake(view, wake, null)),
     ];
 
@@ -38,17 +46,30 @@ public sealed class DeletedVolumeController : IController
         }
         var plan = new PlanBuilder(view, now, Name);
         var owner = view.All<PersistentVolume>().FirstOrDefault(volume => LocalStorage.Needs(volume.Value, deleted.Folder, deleted.Node));
-        if (owner is null && !deleted.IsExpired) Count(plan, record, deleted, view.Settings.Get(SettingTable.KeepDeletedVolumes), now);
+        if (owner is null && !deleted.IsExpired) Count(view, plan, record, deleted, now);
         // The deleted volume itself may still wait for a finalizer.
         else if (owner is not null && DeletedVolume.NameFor(owner.Value) != key.Name) plan.Delete(record);
         return plan.Build();
     }
 
-    private static void Count(PlanBuilder plan, Stored<ConfigMap> record, DeletedVolume deleted, long keepSeconds, Stamp now)
+    /// <summary>A removed node is not awaited. If it returns, its folder is left behind, and never expires.</summary>
+    private static bool IsAway(Node? node) => node is not null && !NodeReadiness.IsReady(node);
+
+    private static void Count(IView view, PlanBuilder plan, Stored<ConfigMap> record, DeletedVolume deleted, Stamp now)
     {
-        long uncounted = (long)(now.Log - record.UnchangedSince).TotalSeconds, left = keepSeconds - deleted.KeptSeconds;
-        if (uncounted >= left) plan.Replace(record, deleted.Expired());
-        else if (uncounted >= CountEverySeconds) plan.Replace(record, deleted.Counted(deleted.KeptSeconds + uncounted, plan.Time));
+        // No user has deleted the files that a failover leaves behind, and they exist only once their node is back.
+        bool awaitsNode = StandbyStorage.IsKeptFolder(deleted.Folder) && IsAway(view.Find<Node>("", deleted.Node)?.Value);
+        if (deleted.IsPaused)
+        {
+            if (!awaitsNode) plan.Replace(record, deleted.Counted(deleted.KeptSeconds, plan.Time));
+            return;
+        }
+        long uncounted = (long)(now.Log - record.UnchangedSince).TotalSeconds;
+        long left = view.Settings.Get(SettingTable.KeepDeletedVolumes) - deleted.KeptSeconds;
+        ConfigMap counted = deleted.Counted(deleted.KeptSeconds + uncounted, plan.Time);
+        if (awaitsNode) plan.Replace(record, new DeletedVolume(counted).Paused());
+        else if (uncounted >= left) plan.Replace(record, deleted.Expired());
+        else if (uncounted >= CountEverySeconds) plan.Replace(record, counted);
         else plan.LookAgain(record.UnchangedSince + TimeSpan.FromSeconds(Math.Min(left, CountEverySeconds)));
     }
 

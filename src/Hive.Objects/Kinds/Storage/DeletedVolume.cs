@@ -11,7 +11,7 @@ public sealed record DeletedVolume(ConfigMap Record)
 {
     public const string Namespace = "kube-system", Prefix = "deleted-volume-", Label = "hive.io/deleted-volume";
     private const string VolumeKey = "volume", FolderKey = "folder", NodeKey = "node";
-    private const string KeptKey = "keptSeconds", CountedKey = "countedAt", ExpiredKey = "expired";
+    private const string KeptKey = "keptSeconds", CountedKey = "countedAt", ExpiredKey = "expired", PausedKey = "awaitsNode";
 
     public string Folder => Record.Data.Get(FolderKey) ?? "";
 
@@ -24,6 +24,9 @@ public sealed record DeletedVolume(ConfigMap Record)
 
     /// <summary>True once the folder may be removed. It cannot be brought back then.</summary>
     public bool IsExpired => Record.Data.Get(ExpiredKey) == "true";
+
+    /// <summary>True while its time stands still, because its files cannot be reached.</summary>
+    public bool IsPaused => Record.Data.Get(PausedKey) == "true";
 
     /// <summary>Null if the ConfigMap is no such record.</summary>
     public static DeletedVolume? Of(ConfigMap map) =>
@@ -58,14 +61,18 @@ public sealed record DeletedVolume(ConfigMap Record)
         HiveJson.Read<PersistentVolume>(Encoding.UTF8.GetBytes(Record.Data.Get(VolumeKey) ?? "")).Value;
 
     /// <summary>When it expires if the cluster runs until then, and the clocks are right. Only for display.</summary>
-    public Time? Expiry(long keepSeconds) => Time.TryParse(Record.Data.Get(CountedKey) ?? "", out Time counted)
+    public Time? Expiry(long keepSeconds) => !IsPaused && Time.TryParse(Record.Data.Get(CountedKey) ?? "", out Time counted)
         ? counted.AddSeconds(Math.Max(0, keepSeconds - KeptSeconds))
         : null;
 
     public ConfigMap Counted(long keptSeconds, Time now) => Record with
     {
-        Data = Record.Data.With(KeptKey, keptSeconds.ToString(CultureInfo.InvariantCulture)).With(CountedKey, now.ToString()),
+        Data = Record.Data.Without(PausedKey)
+            .With(KeptKey, keptSeconds.ToString(CultureInfo.InvariantCulture))
+            .With(CountedKey, now.ToString()),
     };
+
+    public ConfigMap Paused() => Record with { Data = Record.Data.With(PausedKey, "true") };
 
     public ConfigMap Expired() => Record with { Data = Record.Data.With(ExpiredKey, "true") };
 }
