@@ -76,6 +76,37 @@ public sealed class RehearsalTests
         Assert.NotEqual("n2", Assert.Single(pods, pod => pod.Fate == PodFate.Starts).Node);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Pod_of_a_lost_node_follows_its_volume_if_the_standby_has_a_copy(bool hasCopy)
+    {
+        for (var i = 1; i <= 3; i++) Join($"n{i}", cpu: "2");
+        _cluster.Put(new Namespace { Metadata = new ObjectMeta { Name = "default" } });
+        PersistentVolumeClaim claim = _cluster.Put(new PersistentVolumeClaim
+        {
+            Metadata = new() { Namespace = "default", Name = "data" },
+            Spec = new() { VolumeName = "v" },
+            Status = new() { Phase = PersistentVolumeClaimPhase.Bound },
+        });
+        var spec = new PersistentVolumeSpec
+        {
+            Csi = new() { Driver = LocalStorage.Provisioner, VolumeHandle = "v" },
+            NodeAffinity = LocalStorage.AffinityTo("n1"),
+            ClaimRef = new() { Namespace = "default", Name = "data", Uid = claim.Metadata.Uid },
+        };
+        StandbyRecord record = StandbyRecord.New("n1", 60, default) with { IsStarted = true, Standby = "n3", HasCopy = hasCopy };
+        _cluster.Put(StandbyStorage.With(new PersistentVolume { Metadata = new() { Name = "v" }, Spec = spec }, record));
+        PodSpec pod = Samples.Spec() with { Volumes = [new() { Name = "data", PersistentVolumeClaim = new() { ClaimName = "data" } }] };
+        Deployment database = Samples.Deployment("db", 1);
+        _cluster.Put(database with { Spec = database.Spec with { Template = database.Spec.Template with { Spec = pod } } });
+        _cluster.Settle();
+
+        var pods = Rehearse(_ => { }, "n1");
+
+        Assert.Equal(hasCopy ? ["n3"] : [], pods.Where(one => one.Fate == PodFate.Starts).Select(one => one.Node));
+    }
+
     [Fact]
     public void Pods_of_the_only_node_end_with_it()
     {

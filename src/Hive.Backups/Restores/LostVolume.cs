@@ -32,6 +32,10 @@ internal sealed record LostVolume(PersistentVolumeClaim Claim, PersistentVolume 
             var cancel = ShellCommand.Cite($"hive volume move {Claim.Name} -n {Claim.Namespace} --cancel");
             return Refused($"it was being moved to {target}, which may have newer data; run {cancel} first");
         }
+        if (!isNamed && FindNewerCopy(manifest.Find(Claim.Namespace, Claim.Name)) is { } newer)
+        {
+            return Refused($"{newer}. --backup {backupId} loads the backup instead");
+        }
         string? awaited = Claim.Metadata.Annotations.Get(LocalStorage.AwaitingData);
         bool awaitsBackup = RestoredClaim.BackupOf(Claim) is not null;
         if (awaited is not null && !awaitsBackup && LocalStorage.IsNew(Volume)) return WithoutData();
@@ -63,6 +67,21 @@ internal sealed record LostVolume(PersistentVolumeClaim Claim, PersistentVolume 
     }
 
     public LostVolume Refused(string obstacle) => this with { Obstacle = obstacle };
+
+    /// <summary>Describes a standby's copy that may be newer than the backup. Returns null if none is known.</summary>
+    private string? FindNewerCopy(VolumeCopy? saved)
+    {
+        if (StandbyStorage.RecordOf(Volume) is not { IsUnconfirmed: false } record || VolumeRecovery.Of(Volume) is not null) return null;
+        if (record is { Problem: not { StopsPods: true }, HasCopy: true, Standby: { } standby })
+        {
+            return $"its standby {standby} has a copy, and takes over by itself";
+        }
+        if (record.Problem is not { Offer: { } node } offer) return null;
+
+        bool isOlder = offer.Moment is { } moment && saved?.Time > DateTime.UnixEpoch.AddSeconds(moment);
+        string failover = ShellCommand.Cite($"hive volume failover {Claim.Name} -n {Claim.Namespace}");
+        return isOlder ? null : $"{node} has a copy that may be newer than the backup, and {failover} starts on it";
+    }
 
     private LostVolume WithoutData() => this with { Copy = null };
 }

@@ -31,6 +31,26 @@ public sealed class RestoreRuleTests
         else Assert.Contains(obstacle, lost.Obstacle, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(2, false, "hive volume failover b -n a")]
+    [InlineData(null, false, "hive volume failover b -n a")]
+    [InlineData(2, true, null)]
+    [InlineData(0, false, null)]
+    public void Offer_of_a_standby_comes_before_an_older_backup(int? hoursAfterClaim, bool isNamed, string? obstacle)
+    {
+        var claim = new PersistentVolumeClaim { Metadata = new() { Namespace = "a", Name = "b", CreationTimestamp = Time.From(Created) } };
+        var copy = new VolumeCopy("a", "b", "n1", "part", 1, Created.AddHours(1), "Delete");
+        var manifest = new BackupManifest(1, new(Created, 0), [], null, new Dictionary<string, string>(), [copy], []);
+        var offer = new StandbyProblem("n1 is silent", StopsPods: true, "n2", Time.From(Created).UnixSeconds + (hoursAfterClaim * 3600));
+        StandbyRecord record = StandbyRecord.New("n1", 60, default) with { Problem = offer };
+
+        var lost = new LostVolume(claim, StandbyStorage.With(LeftFolders.VolumeFor("v", "n1"), record));
+
+        string? found = lost.Decide(manifest, "id", isNamed, allowsEmpty: true).Obstacle;
+        if (obstacle is null) Assert.Null(found);
+        else Assert.Contains(obstacle, found, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Loss_of_all_backups_stays_on_record_after_new_ones()
     {
