@@ -71,6 +71,11 @@ public sealed record NodeDrain(string Node, bool LosesPods, bool LosesFiles, lon
         List<string> obstacles = [];
         foreach (Pod pod in plan.Evicted.Where(pod => pod.Metadata.DeletionTimestamp is null))
         {
+            if (PodStatuses.IsReady(pod) && StandbyHandover.FindMissingCopy(facts, pod) is { } missing)
+            {
+                obstacles.Add($"{DrainPlan.NameOf(pod)} waits: {missing}");
+                continue;
+            }
             var eviction = new Step.Evict(pod);
             if (facts.RefusalOf(eviction) is not { } refusal) return new Decision.Run(eviction, Success: Evicted(pod));
 
@@ -86,7 +91,7 @@ public sealed record NodeDrain(string Node, bool LosesPods, bool LosesFiles, lon
 
     private Decision AwaitVolumes(Facts facts)
     {
-        var handover = StandbyHandover.Of(facts, Node);
+        var handover = StandbyHandover.Of(facts, Node, facts.Age);
         if (handover.Unfinished is not [var first, ..])
         {
             return new Decision.Done().Warn(handover.Warnings).Say($"{Node} is drained. {WayBack}");

@@ -3,10 +3,14 @@ namespace Hive.Operations;
 /// <summary>Tells whether a drained node can be switched off without a loss in its volumes of the class <c>standby</c>.</summary>
 public sealed class StandbyHandover
 {
+    /// <summary>A leader before 0.4.0 moves no volume without pods, so a drain waits only this long for that.</summary>
+    private static readonly TimeSpan UnusedMovesWithin = TimeSpan.FromSeconds(15);
+
     private readonly Facts _facts;
     private readonly string _node;
     private readonly List<string> _unfinished = [];
     private readonly List<string> _warnings = [];
+    private readonly List<string> _lastCopies = [];
 
     private StandbyHandover(Facts facts, string node) => (_facts, _node) = (facts, node);
 
@@ -16,11 +20,30 @@ public sealed class StandbyHandover
     /// <summary>The risks that waiting does not end.</summary>
     public IReadOnlyList<string> Warnings => _warnings;
 
-    public static StandbyHandover Of(Facts facts, string node)
+    /// <summary>The claims whose data no other node has.</summary>
+    public IReadOnlyList<string> LastCopies => _lastCopies;
+
+    private bool AwaitsUnused { get; init; }
+
+    /// <param name="cordonedFor">How long the caller has waited since the cordon.</param>
+    public static StandbyHandover Of(Facts facts, string node, TimeSpan cordonedFor)
     {
-        var handover = new StandbyHandover(facts, node);
+        var handover = new StandbyHandover(facts, node) { AwaitsUnused = cordonedFor < UnusedMovesWithin };
         foreach (PersistentVolume volume in handover.ListVolumes()) handover.Examine(volume);
         return handover;
+    }
+
+    /// <summary>Says for which first copy the pod's successor would have to wait. Returns null if there is none.</summary>
+    public static string? FindMissingCopy(Facts facts, Pod pod)
+    {
+        if (!PodClaims.Of(pod).Any()) return null;
+        foreach (PersistentVolume volume in new StandbyHandover(facts, pod.Spec.NodeName).ListVolumes())
+        {
+            if (volume.Spec.ClaimRef is not { } claim || claim.Namespace != pod.Namespace) continue;
+            if (StandbyStorage.RecordOf(volume) is not { IsSettled: true, Standby: { } standby, HasCopy: false }) continue;
+            if (PodClaims.Of(pod).Contains(claim.Name)) return $"{standby} has no copy of its claim {claim.Name} yet";
+        }
+        return null;
     }
 
     /// <summary>True if the pods have let go of the volume, and the standby has their last write.</summary>
@@ -55,9 +78,10 @@ public sealed class StandbyHandover
     private string? FindWork(PersistentVolume volume, ObjectReference claim, StandbyRecord record)
     {
         string name = $"{claim.Namespace}/{claim.Name}";
-        if (record.Standby is null)
+        if (record.Standby is null || _facts.Find<Node>("", record.Standby) is null)
         {
             string cause = record.Problem?.Text ?? "none is chosen yet";
+            _lastCopies.Add(name);
             _warnings.Add($"the claim {name} has no standby ({cause}), so its data stays on {_node} alone");
             return null;
         }
@@ -70,8 +94,8 @@ public sealed class StandbyHandover
             _warnings.Add($"a pod on {_node} still uses the claim {name}, so the standby may lack its last writes");
             return null;
         }
-        bool willMove = users.Length > 0 && record.Problem is null;
-        if (willMove) return "is being moved";
+        bool isMoveExpected = users.Length > 0 || AwaitsUnused;
+        if (isMoveExpected && record.Problem is null) return "is being moved";
 
         bool isDelivered = IsDelivered(TryAsk(volume, _node), TryAsk(volume, record.Standby));
         return isDelivered ? null : $"has writes that {record.Standby} has not confirmed";

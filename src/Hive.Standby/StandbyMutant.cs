@@ -5,4 +5,5 @@ internal enum StandbyMutant
 {
     None = 0,
     OldCopyGetsNewStamp,
+    SchedulerIsNotAsked,
 }

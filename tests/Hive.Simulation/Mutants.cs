@@ -205,6 +205,7 @@ internal enum Mutant
 
     // The scenario "rollbacks".
     RollbackIsNotAnnounced,
+    SchedulerIsNotAsked,
 }
 
 /// <summary>Implements the mutants of the shell.</summary>
@@ -218,7 +219,7 @@ internal static class Mutations
         Mutant.RollbackGoesUnnoticed => Scenario.Machines,
         Mutant.StallGoesUnnoticed => Scenario.Stalls,
         >= Mutant.SessionsExpireByLogTime and <= Mutant.NewLeaderShortensSessions => Scenario.Sessions,
-        Mutant.RollbackIsNotAnnounced => Scenario.Rollbacks,
+        >= Mutant.RollbackIsNotAnnounced => Scenario.Rollbacks,
         >= Mutant.BarePodIsNotListed => Scenario.Operations,
         >= Mutant.RoutesEndWithTheDevice => Scenario.Encryption,
         >= Mutant.HolderNeverYields => Scenario.Addresses,

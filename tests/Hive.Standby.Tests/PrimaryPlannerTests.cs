@@ -174,6 +174,46 @@ public sealed class PrimaryPlannerTests
         Assert.Equal(after, Plan(Volume(record, Serving(1), Copy(1)))[0].PendingRollback?.UnixSeconds);
     }
 
+    [Theory]
+    [InlineData(null, "b")]
+    [InlineData("Insufficient cpu", "a")]
+    public void Failover_to_a_full_standby_needs_a_third_node_with_room(string? lackOfThird, string primary)
+    {
+        NodeStanding[] nodes = [new("a") { IsFenced = true }, Open("b", "Insufficient cpu"), Open("c", lackOfThird)];
+
+        StandbyRecord next = PrimaryPlanner.Plan(new VolumeGroup([Volume(Well, null, Copy(1))], nodes, Now, Now))![0];
+
+        Assert.Equal((primary, primary == "a" ? "b" : null), (next.Primary, next.Problem?.Offer));
+    }
+
+    [Fact]
+    public void First_standby_is_a_node_with_room_for_the_pods()
+    {
+        NodeStanding[] nodes = [Open("a"), Open("b", "Insufficient cpu") with { FreeBytes = 9 }, Open("c")];
+        StandbyRecord record = Well with { Standby = null, HasCopy = false };
+
+        Assert.Equal("c", PrimaryPlanner.Plan(new VolumeGroup([Volume(record, Serving(1), null)], nodes, Now, Now))![0].Standby);
+    }
+
+    [Theory]
+    [InlineData(null, StandbyChangeKind.Move)]
+    [InlineData("Insufficient cpu", null)]
+    public void Volume_whose_pod_cannot_start_moves_to_a_standby_with_room(string? lackOfStandby, StandbyChangeKind? change)
+    {
+        NodeStanding[] nodes = [Open("a", "Insufficient cpu"), Open("b", lackOfStandby)];
+        var group = new VolumeGroup([Volume(Well, Serving(1), Copy(1))], nodes, Now, Now) { HasWaitingPod = true };
+
+        Assert.Equal(change, PrimaryPlanner.Plan(group)?[0].Change?.Kind);
+    }
+
+    [Fact]
+    public void Unused_volume_leaves_a_cordoned_node()
+    {
+        var group = new VolumeGroup([Volume(Well, Serving(1), Copy(1))], [Open("a") with { IsOpen = false }, Open("b")], Now, Now);
+
+        Assert.Equal(StandbyChangeKind.Move, PrimaryPlanner.Plan(group)![0].Change?.Kind);
+    }
+
     [Fact]
     public void Restored_record_keeps_an_unfinished_rollback_without_its_revision()
     {
@@ -616,6 +656,9 @@ public sealed class PrimaryPlannerTests
         StandbyRecord next = Plan(Volume(record, primary with { Record = record }, standby with { Record = record }))[0];
         return next == record ? record : Settle(next, primary, standby);
     }
+
+    private static NodeStanding Open(string name, string? lack = null) =>
+        new(name) { MayWrite = true, Suits = true, IsOpen = true, Lack = lack };
 
     private static StandbyRecord[] Plan(params VolumeStanding[] volumes)
     {

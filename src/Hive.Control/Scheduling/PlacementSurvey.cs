@@ -54,6 +54,36 @@ public sealed class PlacementSurvey
         return summary.AnyFits ? null : summary.ToObstacles();
     }
 
+    /// <summary>True if the pod's node selector and node affinity allow the node.</summary>
+    public bool Selects(Pod pod, Node node) => NodeMatching.Matches(node, _shapes.ShapeOf(pod));
+
+    /// <summary>True if the pod tolerates the taints of a node of this survey.</summary>
+    public bool Tolerates(Pod pod, Node node) =>
+        Nodes.TryFindSlot(node.Name, out int slot) && Feasibility.FirstUntolerated(Nodes.At(slot)!, _shapes.ShapeOf(pod)) is null;
+
+    /// <summary>Finds the nodes that would refuse a successor of the pod, with their reasons. The pod's volumes do not count.</summary>
+    /// <param name="leaving">The pods that end before the successor comes.</param>
+    /// <param name="counted">Other refusals are left out.</param>
+    public Dictionary<string, string> FindRefusals(Pod pod, IEnumerable<Pod> leaving, Verdict counted)
+    {
+        PlacedPod[] removed = [.. leaving.Select(one => Nodes.Find(KeyOf(one))).OfType<PlacedPod>()];
+        foreach (PlacedPod one in removed) Nodes.Unplace(one.Key);
+
+        (PodShape shape, PodTopology? others) = RulesOf(pod, volumes: null);
+        Dictionary<string, string> refusals = [];
+        for (int slot = 0; slot < Nodes.SlotCount; slot++)
+        {
+            Verdict verdict = Feasibility.Judge(Nodes, slot, shape, others) & counted;
+            if (verdict == Verdict.Fits) continue;
+            refusals[Nodes.At(slot)!.Name] = string.Join(", ", FilterSummary.Reasons(Nodes, slot, shape, verdict));
+        }
+
+        foreach (PlacedPod one in removed) Nodes.Place(one);
+        return refusals;
+    }
+
+    private static ObjectKey KeyOf(Pod pod) => new(Resources.Pods, pod.Namespace, pod.Name);
+
     internal (PodShape Shape, PodTopology? Others) RulesOf(Pod pod, VolumeRules? volumes)
     {
         PodShape shape = _shapes.ShapeOf(pod).With(volumes);

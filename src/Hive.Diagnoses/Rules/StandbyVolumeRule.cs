@@ -79,7 +79,7 @@ internal static class StandbyVolumeRule
 
     private static Finding Unprotected(PersistentVolumeClaim claim, StandbyProblem problem)
     {
-        const string Remedy = "Remove the cause, or add a node that has btrfs-progs. Hive replaces a failed standby after a minute.";
+        const string Remedy = "Remove the cause, or add a node with btrfs-progs and room. Hive replaces a failed standby after a minute.";
         string cause = $"claim {claim.Name} may not survive its node: {Words.Quote(problem.Text, LongestProblem)}";
 
         // The deadline is the end of the loss that its class allows.

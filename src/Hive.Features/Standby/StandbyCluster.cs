@@ -22,6 +22,12 @@ internal sealed class StandbyCluster(ObjectStorage storage, StoreSnapshot at)
 
     public Dictionary<string, Node> Nodes => field ??= storage.Scan<Node>(at, "").ToDictionary(node => node.Name);
 
+    public IEnumerable<Namespace> Namespaces => storage.Scan<Namespace>(at, "");
+
+    public IEnumerable<Pod> AllPods => storage.Scan<Pod>(at, "");
+
+    public StandbyPlacement Placement => field ??= new StandbyPlacement(this);
+
     /// <summary>True if a volume has the class, or a claim waits for one.</summary>
     public bool UsesClass => Volumes.Length > 0 || storage.Scan<PersistentVolumeClaim>(at, "").Any(IsWaiting);
 

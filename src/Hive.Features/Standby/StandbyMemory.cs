@@ -8,10 +8,17 @@ namespace Hive.Features.Standby;
 /// <summary>What the leader remembers between rounds. It turns objects and reports into the input of the planner.</summary>
 internal sealed class StandbyMemory(ObjectStorage storage, ReplicaSurvey survey, StandbyMutant mutant)
 {
+    /// <summary>The scheduler's filters read all pods. So they run only this often for a group whose pods are in place.</summary>
+    private static readonly TimeSpan LacksHoldFor = TimeSpan.FromSeconds(10);
+
     private readonly FenceWatch _fences = new();
     private Dictionary<string, (LagWatch Lag, RolloutWatch Rollouts)> _volumes = [];
     private Dictionary<string, WorkloadTemplates> _templates = [];
     private HashSet<string> _fenced = [];
+
+    /// <summary>By the folder of a group's first volume. See <see cref="NodeStanding.Lack"/>.</summary>
+    private readonly Dictionary<string, Dictionary<string, string>> _lacks = [];
+    private TimeSpan _lacksSince;
 
     public bool IsFenced(string node) => _fenced.Contains(node);
 
@@ -21,6 +28,11 @@ internal sealed class StandbyMemory(ObjectStorage storage, ReplicaSurvey survey,
     /// <param name="now">The leader's monotonic time.</param>
     public void Observe(StandbyCluster cluster, TimeSpan now)
     {
+        if (now - _lacksSince >= LacksHoldFor)
+        {
+            _lacks.Clear();
+            _lacksSince = now;
+        }
         _fenced = [];
         foreach (string node in cluster.Nodes.Keys.Union(cluster.Volumes.Select(volume => volume.Record.Primary)))
         {
@@ -47,17 +59,17 @@ internal sealed class StandbyMemory(ObjectStorage storage, ReplicaSurvey survey,
         string primary = volumes[0].Record.Primary;
         Pod[] pods = [.. volumes.SelectMany(volume => volume.Pods).DistinctBy(pod => pod.Metadata.Uid)];
         Pod[] placed = [.. pods.Where(pod => pod.Spec.NodeName == primary)];
-        NodeSelector?[] others = [.. pods.SelectMany(cluster.OtherVolumesOf)];
+        bool hasWaitingPod = pods.Any(pod => pod.Spec.NodeName.Length == 0);
+        Dictionary<string, string> lacks = FindLacks(cluster, volumes[0].Folder, pods, isUrgent: hasWaitingPod || IsFenced(primary));
         bool isRestored = volumes.Any(one => VolumeRecovery.Of(one.Volume) is not null || VolumeMove.TargetOf(one.Volume) is not null);
 
         NodeStanding StandingOf(string name) => !cluster.Nodes.TryGetValue(name, out Node? node) ? new(name) : new(name)
         {
             MayWrite = cluster.HasSession(name) || NodeAbsence.HonouredUntil(node) is not null,
             IsShuttingDown = NodeShutdown.IsShownBy(node),
-            Suits = StandbyStorage.CanHold(node)
-                && pods.All(pod => VolumeUsers.Suits(node, pod))
-                && others.All(selector => NodeSelection.Matches(node, selector)),
-            IsOpen = cluster.HasSession(name) && VolumeUsers.IsOpen(node, pods),
+            Suits = cluster.Placement.Suits(node, pods),
+            IsOpen = cluster.Placement.IsOpen(node, pods),
+            Lack = lacks.GetValueOrDefault(name),
             FreeBytes = survey.AnswerOf(name)?.FreeBytes ?? 0,
         };
 
@@ -71,8 +83,15 @@ internal sealed class StandbyMemory(ObjectStorage storage, ReplicaSurvey survey,
                 : placed.Select(VolumeUsers.FindObstacle).FirstOrDefault(obstacle => obstacle is not null),
             IsBeingReplaced = isRestored,
             HasPodOnPrimary = placed.Length > 0,
-            HasWaitingPod = pods.Any(pod => pod.Spec.NodeName.Length == 0),
+            HasWaitingPod = hasWaitingPod,
         };
+    }
+
+    private Dictionary<string, string> FindLacks(StandbyCluster cluster, string folder, Pod[] pods, bool isUrgent)
+    {
+        if (mutant == StandbyMutant.SchedulerIsNotAsked) return [];
+        if (!isUrgent && _lacks.TryGetValue(folder, out Dictionary<string, string>? known)) return known;
+        return _lacks[folder] = cluster.Placement.FindLacks(pods);
     }
 
     private VolumeStanding Describe(UsedVolume volume, UsedVolume[] group)

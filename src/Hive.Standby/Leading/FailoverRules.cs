@@ -59,6 +59,7 @@ internal static class FailoverRules
         if (!group.Volumes.All(volume => volume.Record.HasCopy && volume.IsCopySeen)) return $"{standby} shows no current copy";
         if (!HasCurrentMoment(group, standby)) return $"{standby} has no current copy of all claims of its pods from one moment";
         if (!group.Takes(standby)) return $"{standby} does not take its pods";
+        if (FindLackOfAll(group, standby) is { } lack) return $"its pods would start on no other node ({standby}: {lack})";
         bool isAllowed = group.Volumes.All(volume => IsLossAllowed(volume.Record, group) && !MayHaveGoneBack(volume, standby));
         return isAllowed ? null : "it may lose more than its class allows";
     }
@@ -111,6 +112,13 @@ internal static class FailoverRules
     /// <summary>True if the primary went back, and has files that a user could accept.</summary>
     public static bool CanPrimaryGoOn(VolumeGroup group) =>
         group.HasSetback && group.Volumes.All(volume => volume.LastPrimaryReport is { IsServing: true } or { HasFolder: true });
+
+    /// <summary>
+    /// A failover loses writes, so it must help. From a standby without room, the volume can still move on
+    /// to a third node, or back to a primary that only went back or lost its data.
+    /// </summary>
+    private static string? FindLackOfAll(VolumeGroup group, string standby) =>
+        group.Nodes.Any(node => group.Fits(node.Name)) ? null : group.NodeOf(standby).Lack;
 
     /// <summary>Snapshots of different moments need the consent of a user.</summary>
     private static SnapshotId[] BasesOn(VolumeGroup group, string node) =>

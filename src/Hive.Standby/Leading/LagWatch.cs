@@ -24,6 +24,9 @@ public sealed class LagWatch
     /// <summary>When the standby last answered, took transfers, and could take the pods.</summary>
     internal long WellAt { get; private set; }
 
+    /// <summary>When the standby last had room for the pods.</summary>
+    internal long RoomAt { get; private set; }
+
     internal void Observe(VolumeStanding volume, VolumeGroup group)
     {
         StandbyRecord record = volume.Record;
@@ -31,7 +34,7 @@ public sealed class LagWatch
         {
             _watched = (record.Epoch, record.Standby);
             CountedFrom = ProtectedAt = record.LateSince ?? group.Now;
-            WellAt = HeardAt = group.Now;
+            WellAt = HeardAt = RoomAt = group.Now;
         }
         ObservePositions(volume, group);
         if (volume.CurrentPrimaryReport?.LagSeconds is { } lag) CountedFrom = ProtectedAt = group.Now - lag;
@@ -41,6 +44,7 @@ public sealed class LagWatch
         bool answers = volume.ReportOf(record.Standby) is { IsBroken: false, HasFolder: false };
         bool receives = volume.LastPrimaryReport?.TransferProblem is null;
         if (answers && receives && group.Takes(record.Standby)) WellAt = group.Now;
+        if (record.Standby is null || group.NodeOf(record.Standby).Lack is null) RoomAt = group.Now;
     }
 
     /// <summary>

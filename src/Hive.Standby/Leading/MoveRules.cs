@@ -31,8 +31,11 @@ internal static class MoveRules
         if (group.Target is not null) return group.Target == group.Standby;
         if (group.Obstacle is not null) return false;
         if (group.PrimaryNode.IsShuttingDown) return true;
-        if (group.HasPodOnPrimary) return false;
-        return group.HasWaitingPod && group.PrimaryNode.MayWrite && !group.Takes(group.PrimaryNode.Name);
+        if (group.HasPodOnPrimary || !group.PrimaryNode.MayWrite) return false;
+
+        // A volume without pods leaves a drained node too.
+        if (!group.Takes(group.PrimaryNode.Name)) return true;
+        return group.HasWaitingPod && group.PrimaryNode.Lack is not null && group.Fits(group.Standby);
     }
 
     private static bool CanDeliver(VolumeGroup group) => group.Takes(group.Standby) && group.Volumes.All(volume =>

@@ -99,8 +99,17 @@ internal static class ProblemRules
 
         if (IsStandbyLate(volume, group) || DoesWarningStay(volume)) return ExplainLag(volume, group);
         if (group.Obstacle is { } obstacle && record.Change is null) return $"it cannot fail over, because {obstacle}";
+        if (FindLastingLack(volume, group) is { } lack) return $"its pods would not start on its standby {record.Standby}: {lack}";
         string? troubled = record.Nodes.FirstOrDefault(node => volume.ReportOf(node)?.Problem is not null);
         return troubled is null ? null : $"on {troubled}, {volume.ReportOf(troubled)!.Problem}";
+    }
+
+    /// <summary>A new leader restarts the timer. That must not end a warning.</summary>
+    private static string? FindLastingLack(VolumeStanding volume, VolumeGroup group)
+    {
+        if (volume.Record.Standby is not { } standby) return null;
+        bool hasLasted = group.Now - volume.Watch.RoomAt > StandbyLimits.LateAfterSeconds;
+        return hasLasted || volume.Record.Problem is { StopsPods: false } ? group.NodeOf(standby).Lack : null;
     }
 
     private static bool IsStandbyLate(VolumeStanding volume, VolumeGroup group)

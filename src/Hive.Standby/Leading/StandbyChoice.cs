@@ -20,13 +20,21 @@ internal static class StandbyChoice
     private static bool HasFailedForLong(VolumeGroup group) =>
         group.Volumes.Any(volume => group.Now - volume.Watch.WellAt > StandbyLimits.ReplaceAfterSeconds);
 
+    private static bool LacksRoomForLong(VolumeGroup group) =>
+        group.Volumes.Any(volume => group.Now - volume.Watch.RoomAt > StandbyLimits.ReplaceAfterSeconds);
+
     private static string? Choose(VolumeGroup group)
     {
         string? present = group.Standby;
-        if (present is not null && group.NodeOf(present).Suits && !HasFailedForLong(group)) return null;
+        bool isWorking = present is not null && group.NodeOf(present).Suits && !HasFailedForLong(group);
+        if (isWorking && !LacksRoomForLong(group)) return null;
+
+        // A copy on a node without room is better than none, but it replaces no working standby.
+        bool IsCandidate(string node) => isWorking ? group.Fits(node) : group.Takes(node);
         return group.Nodes
-            .Where(node => node is { Suits: true, IsOpen: true } && node.Name != group.PrimaryNode.Name && node.Name != present)
-            .OrderByDescending(node => group.Volumes.Count(volume => volume.Record.Standby == node.Name))
+            .Where(node => IsCandidate(node.Name) && node.Name != group.PrimaryNode.Name && node.Name != present)
+            .OrderByDescending(node => group.Fits(node.Name))
+            .ThenByDescending(node => group.Volumes.Count(volume => volume.Record.Standby == node.Name))
 
             // A node that has just failed as the standby gets its next turn after all others.
             .ThenBy(node => group.Volumes[0].Record.Retired.ToList().IndexOf(node.Name))

@@ -17,6 +17,9 @@ public sealed record NodeStanding(string Name)
     /// <summary>True if it is ready, and no cordon or taint keeps the group's pods away.</summary>
     public bool IsOpen { get; init; }
 
+    /// <summary>Why the scheduler would not place the group's pods beside the node's other pods. Null if it would.</summary>
+    public string? Lack { get; init; }
+
     public long FreeBytes { get; init; }
 }
 
@@ -185,6 +188,9 @@ public sealed record VolumeGroup(IReadOnlyList<VolumeStanding> Volumes, IReadOnl
     public NodeStanding NodeOf(string name) => Nodes.FirstOrDefault(node => node.Name == name) ?? new NodeStanding(name);
 
     public bool Takes(string? node) => node is not null && NodeOf(node) is { Suits: true, IsOpen: true };
+
+    /// <summary>True if the pods would start on the node now.</summary>
+    public bool Fits(string? node) => Takes(node) && NodeOf(node!).Lack is null;
 
     /// <summary>The newest snapshots of one moment with which a node could take over. Null if it has none.</summary>
     internal SnapshotId[]? MomentOn(string? node) => Moments.FindNewest([.. Volumes.Select(volume => volume.SnapshotsOn(node))]);

@@ -39,18 +39,6 @@ public static class VolumeUsers
         return pod.Spec.NodeName != record.Primary || record.Change is not null || holdsFormerData;
     }
 
-    public static bool Suits(Node node, Pod pod) => NodeSelection.HasLabels(node, pod.Spec.NodeSelector)
-        && NodeSelection.Matches(node, pod.Spec.Affinity?.NodeAffinity?.RequiredDuringSchedulingIgnoredDuringExecution);
-
-    public static bool IsOpen(Node node, IReadOnlyList<Pod> pods)
-    {
-        bool IsTolerated(Taint taint) => taint.Effect == TaintEffect.PreferNoSchedule
-            || pods.All(pod => pod.Spec.Tolerations.Any(toleration => TaintMatch.Tolerates(toleration, taint)));
-
-        bool isReady = node.Status.Conditions.Find(NodeConditionType.Ready)?.Status == ConditionStatus.True;
-        return isReady && !node.Spec.Unschedulable && node.Spec.Taints.All(IsTolerated);
-    }
-
     private static List<UsedVolume[]> Connect(IEnumerable<UsedVolume> volumes, Func<UsedVolume, UsedVolume, bool> areLinked)
     {
         List<UsedVolume[]> groups = [];

@@ -21,6 +21,9 @@ internal sealed class DatabaseOwner(PodsWorld world, SimRandom random)
     /// <summary>Null if the owner writes the volumes' records itself, as the commands before 0.4.0 did.</summary>
     public StandbyOperators? Operators { get; init; }
 
+    /// <summary>Null if the database has the nodes to itself.</summary>
+    public Neighbour? Neighbour { get; init; }
+
     public int Wishes { get; private set; }
 
     public PersistentVolume[] Volumes => [.. world.Witness.View.All<PersistentVolume>().Select(stored => stored.Value)];
@@ -49,6 +52,9 @@ internal sealed class DatabaseOwner(PodsWorld world, SimRandom random)
     {
         foreach (string node in world.Drones.Select(drone => drone.Name)) await CordonAsync(node, isCordoned: false);
         RemoveOldFolders();
+
+        // The database must find its place without help.
+        if (Neighbour is not null && world.IsHealed && world.Replicas!.IsServing) await Neighbour.LeaveAsync();
         await AcceptOfferAsync();
     }
 
@@ -91,6 +97,7 @@ internal sealed class DatabaseOwner(PodsWorld world, SimRandom random)
         PersistentVolume volume = random.Pick(Volumes);
         switch (random.Below(7))
         {
+            case 0 or 5 when Neighbour is not null && random.OneIn(2): await Neighbour.ArriveAsync(node, Name); break;
             case 0: BusyClaims = random.Below(_claims.Length + 1); break;
             case 1 when Operators is not null: await Operators.MoveAsync(volume, node); break;
             case 2 or 6 when Operators is not null: await Operators.RollBackAsync(volume, Name, RollOutAsync); break;
@@ -156,7 +163,7 @@ internal sealed class DatabaseOwner(PodsWorld world, SimRandom random)
         var labels = StringMap.Of(("app", Name));
         var pod = new PodSpec
         {
-            Containers = [new() { Name = "main", Image = $"db:{++_version}" }],
+            Containers = [new() { Name = "main", Image = $"db:{++_version}", Resources = Neighbour?.Resources ?? new() }],
             Volumes = [.. _claims.Select(claim => new Volume { Name = claim, PersistentVolumeClaim = new() { ClaimName = claim } })],
             TerminationGracePeriodSeconds = random.Pick([2, 5, 20]),
         };

@@ -65,6 +65,7 @@ internal sealed class ReplicaChecker
 
     public void Started(SimDrone drone, SimContainer container)
     {
+        if (container.Name == Neighbour.Name) return;
         SimClaimFolders disk = drone.Disk.Claims;
         IEnumerable<Volume> claims = container.Order.Of.Pod.Spec.Volumes.Where(volume => volume.PersistentVolumeClaim is not null);
         string[] folders = [.. claims.Select(volume => disk.ReadLink(SimClaimFolders.LinkOf(container.Pod, volume.Name))!)];

@@ -32,7 +32,7 @@ internal sealed class StandbyLeaders(PodsWorld world, SimRandom random) : IStand
     private StandbyServices Services =>
         new(world.Queen, world.Api.Storage, world.Api.Store, world.Api.Remover, this, world.Time, NullLogger.Instance)
         {
-            Mutant = world.Plan.Mutant == Mutant.OldCopyGetsNewStamp ? StandbyMutant.OldCopyGetsNewStamp : StandbyMutant.None,
+            Mutant = Mutations.Of<StandbyMutant>(world.Plan.Mutant),
         };
 
     public string DescribeAnswers() => string.Join('\n', _lastAnswers.Select(last => $"{last.Key}: {StandbyJson.Write(last.Value)}"));

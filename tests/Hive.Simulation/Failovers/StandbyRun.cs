@@ -54,6 +54,7 @@ internal sealed class StandbyRun : IRun
         _owner = new DatabaseOwner(_world, random.Fork())
         {
             Operators = options.Scenario == Scenario.Rollbacks ? StartOperators(random) : null,
+            Neighbour = options.Scenario == Scenario.Rollbacks && random.OneIn(2) ? new Neighbour(_world, random.Fork()) : null,
         };
         if (options.Scenario == Scenario.Machines) _queens = new MachineQueens(_world, random.Fork(), options, members, RunFor);
     }
@@ -62,7 +63,9 @@ internal sealed class StandbyRun : IRun
 
     private OperationChecker? Operations => _owner.Operators?.Checker;
 
-    private bool IsWell => Checker.IsServing && (Operations?.Running is null or []) && _owner.Records.All(
+    private bool IsLeftAlone => (Operations?.Running is null or []) && _owner.Neighbour is not { IsPresent: true };
+
+    private bool IsWell => Checker.IsServing && IsLeftAlone && _owner.Records.All(
         record => record is { IsSettled: true, HasCopy: true, LateSince: null, Problem: null, Target: null, Retired: [] });
 
     /// <summary>True if the only copy is lost, and Hive says so.</summary>

@@ -46,36 +46,84 @@ public sealed class StandbyDrainTests : HttpMessageHandler
         Assert.Contains(warning, await DrainAsync(), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(null, true)]
+    [InlineData("removed", true)]
+    [InlineData("n2", false)]
+    public async Task Claim_without_another_node_is_a_last_copy(string? standby, bool isLast)
+    {
+        AddUsedVolume(standby);
+
+        StandbyHandover handover = await AskAsync(facts => StandbyHandover.Of(facts, "n1", TimeSpan.Zero));
+
+        Assert.Equal(isLast ? ["shop/orders"] : [], handover.LastCopies);
+    }
+
+    [Theory]
+    [InlineData(false, "n2 has no copy of its claim orders yet")]
+    [InlineData(true, "evict")]
+    public async Task Drain_evicts_a_pod_only_when_its_standby_has_a_copy(bool hasCopy, string expected)
+    {
+        AddUsedVolume("n2", hasCopy);
+        _answers["pods"] = Parse("{'items':[{'metadata':{'namespace':'shop','name':'db'},"
+            + "'spec':{'nodeName':'n1','volumes':[{'name':'v','persistentVolumeClaim':{'claimName':'orders'}}]},"
+            + "'status':{'phase':'Running','conditions':[{'type':'Ready','status':'True'}]}}]}");
+        var drain = new NodeDrain("n1", LosesPods: true, LosesFiles: true, TimeoutSeconds: 60) { IsCordoned = true, HasAskedAll = true };
+
+        Decision next = await AskAsync(drain.Next);
+
+        Assert.Contains(expected, next is Decision.Run run ? run.Step.Subject : Assert.IsType<Decision.Hindered>(next).Reason);
+    }
+
+    [Fact]
+    public async Task Drain_waits_for_the_move_of_an_unused_volume()
+    {
+        AddUsedVolume("n2", hasCopy: true);
+        _answers["namespaces/shop/pods"] = Parse("{'items':[]}");
+
+        StandbyHandover handover = await AskAsync(facts => StandbyHandover.Of(facts, "n1", TimeSpan.Zero));
+
+        Assert.Equal(["the claim shop/orders is being moved"], handover.Unfinished);
+    }
+
     protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        JsonNode? body = _answers.GetValueOrDefault(request.RequestUri!.AbsolutePath["/api/v1/".Length..]);
+        string path = request.RequestUri!.AbsolutePath["/api/v1/".Length..];
+        JsonNode? body = _answers.GetValueOrDefault(path);
         HttpStatusCode code = body is null ? HttpStatusCode.Forbidden : HttpStatusCode.OK;
+        if (path == "nodes/removed") code = HttpStatusCode.NotFound;
         return Task.FromResult(new HttpResponseMessage(code) { Content = JsonContent.Create(body ?? new JsonObject()) });
     }
 
     private static JsonNode Parse(string json) => JsonNode.Parse(json.Replace('\'', '"'))!;
 
-    private void AddUsedVolume(string? standby)
+    private void AddUsedVolume(string? standby, bool hasCopy = false)
     {
-        StandbyRecord record = StandbyRecord.New("n1", 60, default) with { IsStarted = true, Standby = standby };
+        StandbyRecord record = StandbyRecord.New("n1", 60, default) with { IsStarted = true, Standby = standby, HasCopy = hasCopy };
         var volume = new PersistentVolume
         {
             Spec = new() { Csi = new() { Driver = LocalStorage.Provisioner }, ClaimRef = new() { Namespace = "shop", Name = "orders" } },
             Status = new() { Phase = PersistentVolumePhase.Bound },
         };
         _answers["persistentvolumes"] = new JsonObject { ["items"] = new JsonArray(HiveJson.ToNode(StandbyStorage.With(volume, record))) };
-        _answers["nodes/n1"] = Parse(
-            "{'metadata':{'labels':{'" + StandbyStorage.NodeLabel + "':'true'}},'status':{'conditions':[{'type':'Ready','status':'True'}]}}");
+        _answers["nodes/n1"] = Parse("{'metadata':{'labels':{'" + StandbyStorage.NodeLabel + "':'true'}},"
+            + "'spec':{'unschedulable':true},'status':{'conditions':[{'type':'Ready','status':'True'}]}}");
+        _answers["nodes/n2"] = Parse("{}");
         _answers["namespaces/shop/persistentvolumeclaims/orders"] = Parse("{'metadata':{'namespace':'shop','name':'orders'}}");
         _answers["namespaces/shop/pods"] = Parse(
             "{'items':[{'spec':{'nodeName':'n1','volumes':[{'name':'v','persistentVolumeClaim':{'claimName':'orders'}}]}}]}");
     }
 
+    private async Task<T> AskAsync<T>(Func<Facts, T> decide)
+    {
+        using var client = new KubernetesClient(new QueenPool([new Uri("https://127.0.0.1")], this));
+        return await LocalOperation.AskAsync(client, decide, default);
+    }
+
     /// <summary>Returns the only warning.</summary>
     private async Task<string> DrainAsync()
     {
-        using var client = new KubernetesClient(new QueenPool([new Uri("https://127.0.0.1")], this));
-        StandbyHandover handover = await LocalOperation.AskAsync(client, facts => StandbyHandover.Of(facts, "n1"), default);
+        StandbyHandover handover = await AskAsync(facts => StandbyHandover.Of(facts, "n1", TimeSpan.Zero));
 
         Assert.Empty(handover.Unfinished);
         return Assert.Single(handover.Warnings);

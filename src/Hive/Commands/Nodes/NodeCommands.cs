@@ -56,6 +56,7 @@ internal static class NodeCommands
             bool isReady = answer.Ok && IsReady(answer.Body);
             if (isReady)
             {
+                await ExamineStandbysAsync(context, node, TimeSpan.Zero, cancellation);
                 await StopPodsAsync(context, node, limit, cancellation);
                 await AwaitStandbysAsync(context, node, limit, cancellation);
             }
@@ -84,7 +85,7 @@ internal static class NodeCommands
         HashSet<string> told = [];
         while (true)
         {
-            var handover = await LocalOperation.AskAsync(context.Client, facts => StandbyHandover.Of(facts, node), cancellation);
+            StandbyHandover handover = await ExamineStandbysAsync(context, node, Stopwatch.GetElapsedTime(begun), cancellation);
             foreach (string warning in handover.Warnings.Where(told.Add)) ConsoleReporter.Instance.Warn(warning);
             if (handover.Unfinished is not [var work, ..]) return;
             if (Stopwatch.GetElapsedTime(begun) >= timeout)
@@ -93,6 +94,16 @@ internal static class NodeCommands
             }
             await Task.Delay(Poll, TimeProvider.System, cancellation);
         }
+    }
+
+    /// <exception cref="VolumeFailure">The node has the last copy of a claim of the class <c>standby</c>.</exception>
+    private static async Task<StandbyHandover> ExamineStandbysAsync(
+        CommandContext context, string node, TimeSpan waited, CancellationToken cancellation)
+    {
+        var handover = await LocalOperation.AskAsync(context.Client, facts => StandbyHandover.Of(facts, node, waited), cancellation);
+        if (handover.LastCopies.Count == 0) return handover;
+        throw new VolumeFailure($"{node} is only cordoned, because it has the last copy of {string.Join(", ", handover.LastCopies)}. "
+            + "Add a node that can be the standby, or delete the claim. To give up the data, switch the machine off and repeat this");
     }
 
     /// <summary>Returns null if no backup was stored. For a user who cannot read the store, the ages are unknown.</summary>
