@@ -45,7 +45,7 @@ internal sealed class VersionedSite(Rack rack) : IDisposable
     public async Task PushAsync()
     {
         await Wait.UntilAsync(FindNodeProblemAsync, CancellationToken.None);
-        (await rack.HiveAsync(["image", "push", Path.Combine(CreateFolder("image"), "image.tar")], Tool.Timeout)).Must();
+        await Wait.UntilAsync(TryPushAsync, CancellationToken.None);
     }
 
     /// <summary>Waits until the status of the present pod has these words.</summary>
@@ -92,6 +92,15 @@ internal sealed class VersionedSite(Rack rack) : IDisposable
         {apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: site}, spec: {rules: [{http: {paths: [
           {path: /, pathType: Prefix, backend: {service: {name: site-{{release}}, port: {number: 80} } } }]} }]} }
         """;
+
+    /// <summary>After a boot, the node is not ready between the end of its old session and the next one.</summary>
+    private async Task<string?> TryPushAsync()
+    {
+        ToolResult pushed = await rack.HiveAsync(["image", "push", Path.Combine(CreateFolder("image"), "image.tar")], Tool.Timeout);
+        if (pushed.Error.Contains("no node is Ready", StringComparison.Ordinal)) return pushed.Error;
+        pushed.Must();
+        return null;
+    }
 
     private async Task<string?> FindNodeProblemAsync() =>
         await rack.View.GetAsync(1, "/hive/v1/nodes/drone-1/volumes") is null ? "the drone does not answer its queen" : null;
