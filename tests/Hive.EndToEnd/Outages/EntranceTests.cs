@@ -102,6 +102,10 @@ public sealed class EntranceTests : IAsyncLifetime
     private async Task RuleForCallersHoldsOnlyAtThePodsNodeAsync()
     {
         await AdmitAsync($"{{ipBlock: {{cidr: {Site.Address(Site.Client)}/32}}}}");
+        await UntilSaysAsync(_cluster.Client, "is not reached by the Ingress of any node");
+
+        // A policy from before 0.4.0 has this effect.
+        await _cluster.KubectlAsync("annotate", "--overwrite", "networkpolicy/web", "hive.io/binds-ingress=false");
         await UntilSaysAsync(_cluster.Client, "which gets in only from drone-2", "does not admit the calls that other nodes pass on");
         await _cluster.UntilAsync(() => !Connects(Site.Client, Site.Address(1), NodePort), "the other node's port is closed");
         Assert.False(Connects(Site.Client, Balancer(1), 80));
