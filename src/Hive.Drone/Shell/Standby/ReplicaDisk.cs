@@ -182,7 +182,7 @@ internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders fo
         if (Mounts.Below(Folder) is [var mount, ..]) throw new VolumeException($"something is mounted at {mount}");
         await SweepAsync(withScratch: true, cancellation);
         await image.DeleteAsync(CopyName(epoch), cancellation);
-        DemandRoomFor(Folder);
+        DemandRoomFor(Folder, folders.FreeBytes);
 
         string unfinished = NewScratchName();
         await image.AddSubvolumeAsync(unfinished, cancellation);
@@ -204,22 +204,27 @@ internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders fo
 
     private Task ExportAsync(string subvolume, string target, CancellationToken cancellation) => folders.WithScratchAsync(async scratch =>
     {
-        DemandRoomFor(FilesOf(subvolume));
+        DemandRoomFor(FilesOf(subvolume), folders.FreeBytes);
         WholeFiles.CreateFolder(Path.GetDirectoryName(scratch)!);
         await CopyAsync(FilesOf(subvolume), scratch, cancellation);
         await LongWork.RunAsync(() => WholeFiles.ReplaceFolder(scratch, target));
     });
 
-    private void DemandRoomFor(string files)
+    private static void DemandRoomFor(string files, long room)
     {
         long bytes = DiskCalls.UseOf(files + "/.").Bytes;
-        if (bytes > folders.FreeBytes) throw new VolumeException($"the disk lacks {bytes >> 20} MiB for a copy of its files");
+        if (bytes > room) throw new VolumeException($"the disk lacks {bytes >> 20} MiB for a copy of its files");
     }
 
     private async Task KeepAsync(string subvolume, string folder, CancellationToken cancellation)
     {
         string kept = folders.FolderOf(folder);
-        if (!Directory.Exists(kept)) await ExportAsync(subvolume, kept, cancellation);
+        if (!Directory.Exists(kept))
+        {
+            // Nobody has asked for this copy, so it must not make the node evict its pods. The files stay in the image meanwhile.
+            DemandRoomFor(FilesOf(subvolume), ClaimSnapshots.SpareBytes(Path.GetDirectoryName(image.Root)!));
+            await ExportAsync(subvolume, kept, cancellation);
+        }
         await DropAsync(subvolume, cancellation);
     }
 

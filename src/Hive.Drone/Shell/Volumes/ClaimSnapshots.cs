@@ -28,6 +28,9 @@ internal sealed class ClaimSnapshots(ClaimFolders folders, string dataDirectory)
     /// <summary>True if a little more data would make the node evict its pods.</summary>
     public static bool IsAtEviction(string disk) => RoomAbove(disk, LastPercent) < 0;
 
+    /// <summary>The bytes that can be written before <see cref="IsNearEviction"/> holds.</summary>
+    public static long SpareBytes(string disk) => Math.Max(0, RoomAbove(disk, GiveUpPercent));
+
     /// <summary>Can pause the containers that write to these folders.</summary>
     public ContainerFreeze FreezeOf(string[] paths, TimeSpan limit) =>
         new(() => [.. paths.SelectMany(WritersOf).Distinct()], limit, Pauses, FreezeRecordsIn(dataDirectory));
