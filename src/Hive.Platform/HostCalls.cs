@@ -35,6 +35,13 @@ public static partial class HostCalls
         if (chown(path, uint.MaxValue, group) != 0) throw new IOException($"chown failed: {Marshal.GetLastPInvokeErrorMessage()}");
     }
 
+    /// <summary>Makes a named pipe that only this user can open.</summary>
+    public static void MakePipe(string path)
+    {
+        const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        if (mkfifo(path, (uint)Private) != 0) throw new IOException($"mkfifo failed: {Marshal.GetLastPInvokeErrorMessage()}");
+    }
+
     /// <summary>Sets the umask 022 for this process and its children. A secret file must state its own mode.</summary>
     public static void UseUsualUmask() => _ = umask((uint)(UnixFileMode.GroupWrite | UnixFileMode.OtherWrite));
 
@@ -90,6 +97,9 @@ public static partial class HostCalls
 
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int chown(string path, uint user, uint group);
+
+    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int mkfifo(string path, uint mode);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int fchown(SafeFileHandle file, uint user, uint group);

@@ -14,6 +14,7 @@ namespace Hive.Drone.Tests.Serving;
 public abstract class StreamTests(IPodEngine engine) : IAsyncLifetime
 {
     private const int Input = 0, Output = 1, Errors = 2, Status = 3, Size = 4;
+    private const int LargeBytes = 100 << 20;
     private static readonly X509Certificate2 Queen = DroneUnderTest.Signer.Issue("queen-1", "hive:queens");
     private DroneUnderTest _drone = null!;
 
@@ -42,8 +43,7 @@ public abstract class StreamTests(IPodEngine engine) : IAsyncLifetime
         await RunAsync("sh", "sleep 1000");
         string file = $"/dev/shm/{Guid.NewGuid()}";
         static string Exec(string script) => $"exec/default/sh/main?command=sh&command=-c&command={Uri.EscapeDataString(script)}&stdout=1";
-        // The last command keeps the output open, because containerd ends the input of a command that closes its output.
-        string counts = $"sleep 1; echo go; wc -c >{file}; echo counted";
+        string counts = $"sleep 1; echo go; wc -c >{file}";
         await using (WebSocketChannels copy = await OpenAsync(Exec(counts) + "&stdin=1", "v4.channel.k8s.io"))
         {
             await copy[Input].WriteAsync(new byte[200_000]);
@@ -53,6 +53,62 @@ public abstract class StreamTests(IPodEngine engine) : IAsyncLifetime
             await OpenAsync(Exec($"until [ -s {file} ]; do sleep 1; done; cat {file}; rm {file}"), "v4.channel.k8s.io");
 
         Assert.Equal("200000\n", await TextAsync(read[Output]));
+    }
+
+    [Theory]
+    [InlineData("exec wc -c >FILE")]
+    [InlineData("exec wc -c >FILE 2>&1")]
+    public async Task Command_that_closes_its_output_gets_all_of_a_large_input(string script)
+    {
+        await RunAsync("sh", "sleep 1000");
+        string file = $"/dev/shm/{Guid.NewGuid()}";
+        await using WebSocketChannels copy = await ExecWithInputAsync(script.Replace("FILE", file, StringComparison.Ordinal));
+
+        await SendLargeInputAsync(copy);
+
+        Assert.Contains("Success", await TextAsync(copy[Status]), StringComparison.Ordinal);
+        await using WebSocketChannels read = await ExecWithInputAsync($"cat {file}; rm {file}");
+        Assert.Equal($"{LargeBytes}\n", await TextAsync(read[Output]));
+    }
+
+    [Fact]
+    public async Task Large_input_returns_whole_as_output()
+    {
+        await RunAsync("sh", "sleep 1000");
+        await using WebSocketChannels echo = await ExecWithInputAsync("cat");
+        using var limit = new CancellationTokenSource(Poll.Limit);
+        byte[] buffer = new byte[1 << 16];
+        long received = 0;
+
+        Task sending = SendLargeInputAsync(echo);
+        for (int read; (read = await echo[Output].ReadAsync(buffer, limit.Token)) > 0;) received += read;
+
+        await sending;
+        Assert.Equal(LargeBytes, received);
+    }
+
+    [Fact]
+    public async Task Command_that_leaves_its_input_unread_ends_the_call()
+    {
+        await RunAsync("sh", "sleep 1000");
+        await using WebSocketChannels exec = await ExecWithInputAsync("sleep 1; exit 3");
+
+        Task sending = SendLargeInputAsync(exec);
+
+        Assert.Contains("exit status 3", await TextAsync(exec[Status]), StringComparison.Ordinal);
+        await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+    }
+
+    [Fact]
+    public async Task Missing_program_with_input_fails_and_is_named()
+    {
+        await RunAsync("sh", "sleep 1000");
+
+        await using WebSocketChannels exec =
+            await OpenAsync("exec/default/sh/main?command=no-such-program&stdin=1&stdout=1&stderr=1", "v5.channel.k8s.io");
+
+        Assert.Contains("no-such-program", await TextAsync(exec[Output]) + await TextAsync(exec[Errors]), StringComparison.Ordinal);
+        Assert.Contains("NonZeroExitCode", await TextAsync(exec[Status]), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -208,6 +264,17 @@ public abstract class StreamTests(IPodEngine engine) : IAsyncLifetime
 
     private async Task<WebSocketChannels> OpenAsync(string path, string protocol) =>
         new(await ConnectAsync(path, protocol), 5, tellsEnd: protocol.StartsWith("v5", StringComparison.Ordinal));
+
+    private Task<WebSocketChannels> ExecWithInputAsync(string script) => OpenAsync(
+        $"exec/default/sh/main?command=sh&command=-c&command={Uri.EscapeDataString(script)}&stdin=1&stdout=1", "v5.channel.k8s.io");
+
+    private static async Task SendLargeInputAsync(WebSocketChannels exec)
+    {
+        using var limit = new CancellationTokenSource(Poll.Limit);
+        byte[] part = new byte[1 << 15];
+        for (int sent = 0; sent < LargeBytes; sent += part.Length) await exec[Input].WriteAsync(part, limit.Token);
+        await exec[Input].EndAsync(limit.Token);
+    }
 
     private static async Task<string> TextAsync(WebSocketChannel channel)
     {

@@ -46,6 +46,7 @@ internal sealed class ContainerdConnection : IDisposable
         ImageNames = new Names.Images.ImagesClient(_channel);
         Leases = new Holds.Leases.LeasesClient(_channel);
         Snapshots = new Layers.Snapshots.SnapshotsClient(_channel);
+        Tasks = new Processes.Tasks.TasksClient(_channel);
         Events = new News.Events.EventsClient(_channel);
     }
 
@@ -55,6 +56,7 @@ internal sealed class ContainerdConnection : IDisposable
     public Names.Images.ImagesClient ImageNames { get; }
     public Holds.Leases.LeasesClient Leases { get; }
     public Layers.Snapshots.SnapshotsClient Snapshots { get; }
+    public Processes.Tasks.TasksClient Tasks { get; }
     public News.Events.EventsClient Events { get; }
 
     /// <param name="hold">A lease that keeps what the call makes.</param>

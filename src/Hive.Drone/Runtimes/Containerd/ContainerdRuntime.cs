@@ -31,16 +31,17 @@ public sealed class ContainerdRuntime : IContainerRuntime
     private readonly ContainerdObserver _observer;
     private readonly EngineStarts _starts = new(ids => ContainerProcesses.TryKill(ids));
     private readonly RuntimeNode _node;
-    private readonly string _socketPath, _logs;
+    private readonly string _socketPath, _logs, _pipes;
     private PodConfigs _configs;
     private LayerSync _layers = new(root: null);
 
     /// <summary>Does not ask containerd yet.</summary>
-    /// <param name="folder">For the logs of containers.</param>
+    /// <param name="folder">For the logs of containers, and the pipes of commands.</param>
     /// <param name="cluster">Identity of the cluster, so that clusters may share a containerd.</param>
     public ContainerdRuntime(string socketPath, string folder, string cluster, string node)
     {
         (_socketPath, _logs, _node) = (socketPath, Path.Combine(folder, "logs"), new RuntimeNode(cluster, node));
+        _pipes = Path.GetFullPath(Path.Combine(folder, "pipes"));
         _containerd = new ContainerdConnection(socketPath);
         _images = new ContainerdImages(_containerd);
         _configs = new PodConfigs(_node, _logs, PidLimits.OfMachine.Home());
@@ -70,6 +71,8 @@ public sealed class ContainerdRuntime : IContainerRuntime
         string usual = (string?)settings?["containerd"]?["defaultRuntimeName"] is { Length: > 0 } name ? name : "runc";
         bool isSystemd = (bool?)settings?["containerd"]?["runtimes"]?[usual]?["options"]?["SystemdCgroup"] == true;
         if (isSystemd) _configs = new PodConfigs(_node, _logs, PidLimits.Slice);
+        // A drone that was killed has left the pipes of its commands.
+        if (Version.Length == 0) FileTree.Delete(_pipes);
         _layers = new LayerSync((string?)settings?["containerdRootDir"]);
         Version = version;
         return null;
@@ -293,6 +296,10 @@ public sealed class ContainerdRuntime : IContainerRuntime
 
     public async Task<Opened<IContainerSession>> StartCommandAsync(string runtimeId, CommandSpec command, CancellationToken cancellation)
     {
+        if (command is { Input: true, Terminal: false })
+        {
+            return await PipedCommand.StartAsync(_containerd, runtimeId, command.Command, _pipes, cancellation);
+        }
         var request = new Cri.ExecRequest
         {
             ContainerId = runtimeId,
