@@ -31,11 +31,13 @@ internal sealed class BackupAttempt(
     {
         string? oldRestic = await _repository.JudgeResticAsync(cancellation);
         BackupCatalog catalog = await _repository.PrepareAsync(mayCreate: IsEnabling || IsFirst, cancellation);
+        BackupPart[] unknown = catalog.After(run.Owner, live().Records.LastBackup);
         KnownRepository known = await RecognizeAsync(catalog, run.Owner, cancellation);
         string[] warnings = [.. new[] { oldRestic, restic.HasChangedPassword ? RepositoryPassword.Changed : null }.OfType<string>()];
         Status = Status with { Opened = _now, Warning = warnings.Length > 0 ? BackupStatus.Summary(warnings) : null };
         await lease.SetAsync(BackupStatus.Key, Status.ToJson(), cancellation);
 
+        await run.RaiseRetentionAsync(catalog, unknown, cancellation);
         (string id, BackupManifest manifest) = await run.RunAsync(catalog, _now, IsDamaged(catalog), cancellation);
         history.Add(id, manifest);
         Status = Status.Stored(id, manifest.Account!);
@@ -52,7 +54,7 @@ internal sealed class BackupAttempt(
         if (Problems.Count + run.Problems.Count == 0) Status = Status with { Good = _now, Id = id };
 
         bool isScheduled = live().SpanOf(SettingTable.BackupVerifyEvery) > TimeSpan.Zero;
-        await ExpireAsync(catalog, run.Owner, isScheduled || verification.Failed is not null ? verification.Passed : null, cancellation);
+        await ExpireAsync(catalog, run, isScheduled || verification.Failed is not null ? verification.Passed : null, cancellation);
     }
 
     /// <exception cref="BackupException">The cluster's backups are in another repository.</exception>
@@ -126,18 +128,38 @@ internal sealed class BackupAttempt(
         return verification;
     }
 
-    private async Task ExpireAsync(BackupCatalog catalog, string owner, string? pinned, CancellationToken cancellation)
+    private async Task ExpireAsync(BackupCatalog catalog, BackupRun run, string? pinned, CancellationToken cancellation)
     {
-        List<BackupFacts> backups = await history.ReadAsync(_repository, catalog, owner, pinned, cancellation);
-        string[] emptied = [.. BackupExpiry.LastWithData(backups).Select(last =>
-            $"{last.Copy.Namespace}/{last.Copy.Claim} had {last.Copy.Bytes >> 10} KiB in the backup {last.Id}")];
-        Status = Status with { Emptied = emptied.Length > 0 ? BackupStatus.Summary(emptied) : null };
+        List<BackupFacts> backups = await history.ReadAsync(_repository, catalog, run.Owner, pinned, cancellation);
+        GoneClaims gone = run.FindGoneClaims(live().Records.Gone, backups, _now);
+        await lease.SetAsync(GoneClaims.Key, gone.ToJson(), cancellation);
+        NoteEmptied(backups, gone);
+
+        backups = gone.Pin(backups);
         bool isDamaged = IsDamaged(catalog);
         ClusterSettings settings = live().Settings;
         string[] expired = BackupExpiry.Expired(backups, settings.Get(SettingTable.BackupsKept), isDamaged, KeptPeriods.Of(settings));
-        Invariant.Check(!expired.Contains(backups[^1].Id));
-        if (isDamaged || catalog.UnneededWithout(owner, expired) is not { Length: > 0 } parts) return;
+        Invariant.Check(!expired.Contains(backups[^1].Id) && !gone.HeldBackups().Overlaps(expired));
+        if (isDamaged || catalog.UnneededWithout(run.Owner, expired).Length == 0) return;
+
+        // The owner may have kept a backup while the manifests were read.
         tell("deleting old backups");
+        BackupCatalog latest = await _repository.ListAsync(cancellation);
+        expired = [.. expired.Except(latest.Backups.Where(latest.IsKept).Select(backup => backup.Id))];
+        if (catalog.UnneededWithout(run.Owner, expired) is not { Length: > 0 } parts) return;
         await _repository.ForgetAsync(parts, cancellation);
+        Status = Status.WithDeleted(backups.FindAll(backup => expired.Contains(backup.Id)));
+    }
+
+    /// <summary>Leaves out a claim that is empty because it was replaced. That one has its own warning.</summary>
+    private void NoteEmptied(List<BackupFacts> backups, GoneClaims gone)
+    {
+        string[] emptied =
+        [
+            .. from last in BackupExpiry.LastWithData(backups)
+               where !gone.HeldIn(last.Id).Any(claim => claim.Uid is not null && claim.Uid == last.Copy.Uid)
+               select $"{last.Copy.Namespace}/{last.Copy.Claim} had {last.Copy.Bytes >> 10} KiB in the backup {last.Id}",
+        ];
+        Status = Status with { Emptied = emptied.Length > 0 ? BackupStatus.Summary(emptied) : null };
     }
 }

@@ -9,7 +9,7 @@ namespace Hive.Backups;
 internal sealed record BackupPart(string Id, DateTime Time, IReadOnlyList<string> Tags)
 {
     public const string Mark = "hive", StateTag = "state", IncompleteTag = "incomplete", RepairTag = "repair", DamageTag = "damaged";
-    public const string DamageFile = "problem.txt";
+    public const string DamageFile = "problem.txt", KeepName = "keep";
 
     /// <summary>The start of the hash of the cluster's authority. A restored cluster keeps it.</summary>
     public string Cluster => ValuesOf("cluster").FirstOrDefault() ?? "";
@@ -26,6 +26,9 @@ internal sealed record BackupPart(string Id, DateTime Time, IReadOnlyList<string
 
     /// <summary>The parts of earlier backups that stand in for volumes which could not be copied, or that have unchanged images.</summary>
     public IEnumerable<string> Uses => ValuesOf("uses");
+
+    /// <summary>For a mark of <c>hive backup keep</c>, the first id that its backup had. Otherwise null.</summary>
+    public string? Keeps => ValuesOf(KeepName).FirstOrDefault();
 
     public bool IsState => Tags.Contains(StateTag);
 
@@ -63,6 +66,9 @@ internal sealed class BackupCatalog(IReadOnlyList<BackupPart> parts)
 
     private readonly ILookup<string, BackupPart> _attempts = parts.ToLookup(part => part.Attempt);
 
+    private readonly ILookup<string, string> _keepMarks =
+        parts.Where(part => part is { Keeps: not null, IsState: false }).ToLookup(part => part.Keeps!, part => part.Id);
+
     /// <summary>The backups of all clusters. Those of one cluster come oldest first.</summary>
     public IReadOnlyList<BackupPart> Backups { get; } =
         [.. parts.Where(part => part.IsState).OrderBy(part => part.Cluster, StringComparer.Ordinal).ThenBy(part => part.Number)
@@ -83,7 +89,7 @@ internal sealed class BackupCatalog(IReadOnlyList<BackupPart> parts)
             [.. (part["tags"] as JsonArray ?? []).Select(tag => $"{tag}")])
         { FormerId = part["original"]?.ToString()[..8] })
         .Where(part => part.Tags.Contains(BackupPart.Mark))
-        .Where(part => part is { Cluster.Length: > 0, Number: > 0 } || part.Tags.Contains(BackupPart.DamageTag))]);
+        .Where(part => part is { Cluster.Length: > 0, Number: > 0 } or { Keeps: not null } || part.Tags.Contains(BackupPart.DamageTag))]);
 
     public BackupPart[] Of(string cluster) => [.. Backups.Where(backup => backup.Cluster == cluster)];
 
@@ -92,6 +98,15 @@ internal sealed class BackupCatalog(IReadOnlyList<BackupPart> parts)
         Backups.Where(backup => backup.Cluster != cluster).MaxBy(backup => backup.Time) is not { } newest ? null
             : "the repository also has backups of another cluster, such as an earlier installation. A restore takes them only with "
                 + $"--backup; their newest is {newest.Id} of {BackupTime.Text(newest.Time)}";
+
+    /// <summary>The backups of a cluster that came after one of them. All of them if that one is not here.</summary>
+    public BackupPart[] After(string cluster, string? id) =>
+        [.. Of(cluster).Reverse().TakeWhile(backup => id is null || !backup.Ids.Contains(id)).Reverse()];
+
+    /// <summary>The ids of the snapshots by which the owner keeps a backup.</summary>
+    public string[] KeepMarksOf(BackupPart backup) => [.. backup.Ids.SelectMany(id => _keepMarks[id])];
+
+    public bool IsKept(BackupPart backup) => backup.Ids.Any(_keepMarks.Contains);
 
     public bool Contains(string id) => _ids.Contains(id);
 

@@ -3,7 +3,14 @@ namespace Hive.Backups;
 /// <summary>What one backup has of one claim.</summary>
 /// <param name="Bytes">The size of the copy. 0 if the volume was empty, or there is no copy.</param>
 /// <param name="HasFailed">True if this backup could not copy the claim. It may have taken over an earlier copy.</param>
-internal sealed record CopyFacts(string Namespace, string Claim, long Bytes, bool HasFailed = false);
+internal sealed record CopyFacts(string Namespace, string Claim, long Bytes, bool HasFailed = false)
+{
+    /// <inheritdoc cref="VolumeCopy.ClaimUid"/>
+    public string? Uid { get; init; }
+
+    /// <inheritdoc cref="VolumeCopy.Folder"/>
+    public string? Folder { get; init; }
+}
 
 /// <summary>What the expiry needs to know of one backup.</summary>
 /// <param name="IsPinned">True if the backup stays in any case.</param>

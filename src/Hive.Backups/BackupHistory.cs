@@ -24,7 +24,7 @@ internal sealed class BackupHistory
                 ? copy.Facts with { HasFailed = copy.Facts.HasFailed || backup.IsOfRepair }
                 : copy.Facts with { HasFailed = true, Bytes = 0 })];
             bool isComplete = backup is { IsComplete: true, IsOfRepair: false } && !catalog.LacksParts(backup);
-            bool isPinned = pinned is not null && backup.Ids.Contains(pinned);
+            bool isPinned = catalog.IsKept(backup) || (pinned is not null && backup.Ids.Contains(pinned));
             history.Add(new BackupFacts(backup.Id, isComplete, copies, isPinned) { Time = backup.Time });
         }
         return history;
@@ -41,7 +41,8 @@ internal sealed class BackupHistory
             entries.Remove((copy.Namespace, copy.Claim), out ClaimEntry? entry);
             bool isEmpty = entry is null ? copy.Bytes <= EmptyArchiveBytes : copy.IsEmpty;
             bool hasFailed = entry?.IsProblem ?? manifest.Problems.Any(problem => problem.StartsWith($"{copy}:", StringComparison.Ordinal));
-            yield return (new CopyFacts(copy.Namespace, copy.Claim, isEmpty ? 0 : copy.Bytes, hasFailed), copy.Part);
+            var facts = new CopyFacts(copy.Namespace, copy.Claim, isEmpty ? 0 : copy.Bytes, hasFailed);
+            yield return (facts with { Uid = copy.ClaimUid, Folder = copy.Folder }, copy.Part);
         }
         foreach (ClaimEntry entry in entries.Values.Where(entry => entry.IsProblem || entry.Outcome == ClaimOutcome.Empty))
         {

@@ -209,6 +209,7 @@ internal sealed class BackupKeeper(ClusterFile cluster, QueenEntry self, Storage
         }
         problems.AddRange([.. run?.Problems ?? [], .. attempt?.Problems ?? []]);
         if (run?.Id is { } id) log.BackupWritten(id, order.Address.Text);
+        if (attempt?.Status.Deleted is { } deleted) log.BackupsDeleted(order.Address.Text, deleted);
         foreach (string problem in problems) log.BackupFailed(bug, order.Address.Text, problem);
         return (attempt?.Status ?? begun) with
         {

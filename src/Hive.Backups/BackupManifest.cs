@@ -20,6 +20,12 @@ internal sealed record VolumeCopy(
     /// <summary>Whether the copy is that of one moment. Null if that is unknown, as for those of earlier releases.</summary>
     public CopyVerdict? Moment { get; init; }
 
+    /// <summary>Tells the claim from a later one with its name. Null in backups of earlier releases.</summary>
+    public string? ClaimUid { get; init; }
+
+    /// <summary>The volume's folder on its node. Null in backups of earlier releases.</summary>
+    public string? Folder { get; init; }
+
     public static string FileOf(string @namespace, string claim) => $"{@namespace}.{claim}.tar";
 
     public bool IsRetained() => ReclaimPolicy == Objects.PersistentVolumeReclaimPolicy.Retain;
@@ -58,6 +64,9 @@ internal sealed record BackupManifest(
 
     /// <summary>The lines of the account that are about images and hooks.</summary>
     public IReadOnlyList<string>? Remarks { get; init; }
+
+    /// <summary>The settings at the time of the backup. Null for a backup of an earlier release.</summary>
+    public RetentionSettings? Retention { get; init; }
 
     /// <summary>Null for a backup of an earlier release, which did not note what it left out.</summary>
     [JsonIgnore]

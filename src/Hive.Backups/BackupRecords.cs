@@ -56,6 +56,14 @@ internal sealed record BackupRecords(BackupStatus Status, string? Step, Reposito
     /// <summary>The id of the last backup that is known to be stored. Null if there is none.</summary>
     public string? LastBackup => Copies?.Backup ?? Status.Id;
 
+    /// <summary>It is read on demand, because it can be large.</summary>
+    public GoneClaims Gone => field ??=
+        Parse(GoneJson, RecordJson.Default.GoneClaims) is { } gone && gone.Repository == Status.Repository
+            ? gone
+            : new GoneClaims(Status.Repository, []);
+
+    private byte[]? GoneJson { get; init; }
+
     private byte[]? CopiesJson { get; init; }
 
     /// <summary>It is read on demand, because it can be large.</summary>
@@ -77,6 +85,7 @@ internal sealed record BackupRecords(BackupStatus Status, string? Step, Reposito
         FailedVerification = Verification.Problem,
         ClaimsLeftOut = Status.LeftOut,
         Warnings = [.. Status.Warnings()],
+        GoneClaims = [.. Gone.Warnings()],
     };
 
     /// <param name="repository">Null: that of the last attempt.</param>
@@ -96,6 +105,7 @@ internal sealed record BackupRecords(BackupStatus Status, string? Step, Reposito
         {
             Known = known?.Repository == repository ? known : null,
             CopiesJson = valueOf(LastCopies.Key),
+            GoneJson = valueOf(GoneClaims.Key),
         };
     }
 
@@ -126,6 +136,7 @@ internal sealed record BackupRecords(BackupStatus Status, string? Step, Reposito
 [JsonSerializable(typeof(RepositoryDamage))]
 [JsonSerializable(typeof(KnownRepository))]
 [JsonSerializable(typeof(LastCopies))]
+[JsonSerializable(typeof(GoneClaims))]
 [JsonSerializable(typeof(Verification))]
 [JsonSerializable(typeof(TrialReport))]
 internal sealed partial class RecordJson : JsonSerializerContext;

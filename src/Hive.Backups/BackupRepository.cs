@@ -124,8 +124,7 @@ internal sealed class BackupRepository(Restic restic)
         try
         {
             if ((await ListAsync(cancellation)).DamageMarks.Count > 0) return null;
-            await WriteVolumeAsync(BackupPart.DamageFile, [BackupPart.Mark, BackupPart.DamageTag],
-                (to, token) => to.WriteAsync(Encoding.UTF8.GetBytes(problem + "\n"), token).AsTask(), _ => { }, cancellation);
+            await WriteMarkAsync(BackupPart.DamageFile, BackupPart.DamageTag, problem, cancellation);
             return null;
         }
         catch (BackupException refused)
@@ -134,15 +133,27 @@ internal sealed class BackupRepository(Restic restic)
         }
     }
 
-    public async Task ClearDamageAsync(CancellationToken cancellation)
+    public async Task ClearDamageAsync(CancellationToken cancellation) =>
+        await ForgetMarksAsync((await ListAsync(cancellation)).DamageMarks, cancellation);
+
+    /// <summary>Writes a mark that keeps a backup. A tag on the backup itself would change its id.</summary>
+    public Task KeepAsync(BackupPart backup, CancellationToken cancellation) =>
+        WriteMarkAsync("keep.txt", $"{BackupPart.KeepName}={backup.Ids[^1]}", $"hive backup keep {backup.Id}", cancellation);
+
+    public async Task ForgetMarksAsync(IReadOnlyList<string> marks, CancellationToken cancellation)
     {
-        if ((await ListAsync(cancellation)).DamageMarks is not { Count: > 0 } marks) return;
-        await restic.RunAsync(["forget", "--quiet", .. marks], BackupLimits.Silence, cancellation);
+        if (marks.Count > 0) await restic.RunAsync(["forget", "--quiet", .. marks], BackupLimits.Silence, cancellation);
     }
 
     /// <summary>Deletes parts, and frees their room.</summary>
     public Task ForgetAsync(string[] ids, CancellationToken cancellation) =>
         restic.RunAsync(["forget", "--quiet", "--prune", .. ids], BackupLimits.LongStep, cancellation);
+
+    private async Task WriteMarkAsync(string file, string tag, string line, CancellationToken cancellation)
+    {
+        byte[] content = Encoding.UTF8.GetBytes(line + "\n");
+        await WriteVolumeAsync(file, [BackupPart.Mark, tag], (to, token) => to.WriteAsync(content, token).AsTask(), _ => { }, cancellation);
+    }
 
     /// <summary>With <c>--force</c>, restic does not trust the times of files, which a wrong clock may repeat.</summary>
     private static string[] Backup(string[] tags) => ["backup", "--json", "--quiet", "--force", .. tags.Select(tag => $"--tag={tag}")];

@@ -1,4 +1,6 @@
 using System.Security.Cryptography;
+using System.Text.Json.Nodes;
+using Hive.Api.Storage;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Objects;
@@ -16,6 +18,8 @@ internal sealed class BackupRun(
 {
     private readonly CertificateFolder _certificates = ClusterCertificates.FolderOf(cluster);
 
+    private readonly List<string> _remarks = [];
+
     /// <summary>Null until the backup is stored.</summary>
     public string? Id { get; private set; }
 
@@ -24,6 +28,43 @@ internal sealed class BackupRun(
 
     /// <summary>Why the backup is incomplete.</summary>
     public List<string> Problems { get; } = [];
+
+    /// <summary>
+    /// Raises the settings for retention to those of the newest backup, if the store does not know that backup. The state
+    /// was restored then, and its older settings would delete a longer history.
+    /// </summary>
+    /// <param name="unknown">The backups after the last one that the store knows.</param>
+    /// <exception cref="BackupException">The settings cannot be changed.</exception>
+    public async Task RaiseRetentionAsync(BackupCatalog catalog, BackupPart[] unknown, CancellationToken cancellation)
+    {
+        if (unknown.Length == 0) return;
+        RetentionSettings? later = await FindRetentionAsync(unknown[^1], cancellation);
+
+        // An earlier release has not noted its settings, and its store knows only the last good backup.
+        if (later is null && !unknown.Any(backup => backup.IsComplete)) return;
+        later ??= new RetentionSettings(Newest: catalog.Of(Owner).Count(backup => backup.IsComplete));
+        ClusterSettings settings = StoredSettings.Read(live().Snapshot);
+        JsonObject patch = later.PatchFor(settings);
+        if (patch.Count == 0) return;
+
+        string raised = string.Join(", ", patch.Select(setting => $"{setting.Key} to {setting.Value}"));
+        ApiAnswer answer = await client.PatchAsync(ClusterSettings.Route, patch, KubernetesClient.MergePatch, cancellation);
+        if (!answer.Ok) throw new BackupException($"the restored settings would delete backups, and cannot be raised: {answer.Message}");
+        _remarks.Add($"Hive has raised {raised}, because the repository has later backups than the cluster's state knows");
+    }
+
+    /// <inheritdoc cref="GoneClaims.Next"/>
+    public GoneClaims FindGoneClaims(GoneClaims known, IReadOnlyList<BackupFacts> backups, BackupTime now)
+    {
+        SavedState state = live();
+        PresentClaim[] claims =
+        [
+            .. from facts in ClaimFacts.Of(state)
+               let folder = facts.Volume is null ? null : LocalStorage.FolderOf(facts.Volume)
+               select new PresentClaim(facts.Claim.Namespace, facts.Claim.Name, facts.Claim.Metadata.Uid, folder),
+        ];
+        return known.Next(backups, claims, state.All<Namespace>().Select(space => space.Name).ToHashSet(), now);
+    }
 
     /// <param name="isOfRepair">See <see cref="BackupPart.IsOfRepair"/>.</param>
     /// <exception cref="BackupException">A step has failed without which the next ones cannot run.</exception>
@@ -63,7 +104,8 @@ internal sealed class BackupRun(
             [.. fresh, .. earlier], [.. Problems], volumes.Account.Entries)
         {
             Images = images.Copies,
-            Remarks = [.. images.Remarks, .. volumes.Remarks, .. BackupHook.DescribeIgnored(state.All<Pod>())],
+            Remarks = [.. _remarks, .. images.Remarks, .. volumes.Remarks, .. BackupHook.DescribeIgnored(state.All<Pod>())],
+            Retention = RetentionSettings.Of(StoredSettings.Read(live().Snapshot)),
         };
         string[] used = [.. earlier.Select(copy => copy.Part), .. images.Copies.Intersect(storedImages).Select(copy => copy.Part)];
         Id = await repository.WriteStateAsync(manifest,
@@ -80,6 +122,19 @@ internal sealed class BackupRun(
         }
         return BackupManifest.KeyFiles.Select(name => Path.Combine(_certificates.Path, name)).Where(File.Exists)
             .ToDictionary(file => Path.GetFileName(file), SystemFile.ReadText);
+    }
+
+    /// <summary>Returns null if the backup has not noted its settings, or is damaged. The check of the repository reports damage.</summary>
+    private async Task<RetentionSettings?> FindRetentionAsync(BackupPart backup, CancellationToken cancellation)
+    {
+        try
+        {
+            return (await repository.ReadManifestAsync(backup.Id, cancellation)).Retention;
+        }
+        catch (BackupException unreadable) when (unreadable.IsOfData)
+        {
+            return null;
+        }
     }
 
     private async Task<BackupManifest?> TryReadAsync(BackupPart last, CancellationToken cancellation)

@@ -21,10 +21,12 @@ namespace Hive.Backups;
 /// <param name="Emptied">The volumes that have become empty, each with its last backup that has data.</param>
 /// <param name="Account">The first lines of the account of the backup at <paramref name="Written"/>.</param>
 /// <param name="LeftOut">How many claims that backup has left out.</param>
+/// <param name="Deleted">The backups that the last attempt has deleted, each with its time.</param>
 internal sealed record BackupStatus(
     string Repository, long Credentials = 0, long Request = 0, BackupTime? Tried = null, BackupTime? Written = null,
     BackupTime? Good = null, string? Id = null, string? Problem = null, string? Earlier = null, BackupTime? Opened = null,
-    int CheckedPart = 0, string? Warning = null, string? Emptied = null, string? Account = null, int LeftOut = 0)
+    int CheckedPart = 0, string? Warning = null, string? Emptied = null, string? Account = null, int LeftOut = 0,
+    string? Deleted = null)
 {
     public const string Prefix = "/hive/backup/";
 
@@ -71,6 +73,7 @@ internal sealed record BackupStatus(
         Tried = now,
         Problem = Interrupted,
         Earlier = Problem,
+        Deleted = null,
     };
 
     /// <summary>Whether the last attempt could open the repository. Queens of earlier releases note only what they have stored.</summary>
@@ -89,6 +92,13 @@ internal sealed record BackupStatus(
     {
         Account = string.Join('\n', remarks.Take(ToldClaims).Select(TerminalText.Line).Prepend(Account)).TrimStart(),
     };
+
+    public BackupStatus WithDeleted(IReadOnlyList<BackupFacts> backups)
+    {
+        string named = string.Join(", ", backups.Take(ToldClaims).Select(backup => $"{backup.Id} of {BackupTime.Text(backup.Time)}"));
+        string rest = backups.Count > ToldClaims ? $", and {backups.Count - ToldClaims} more" : "";
+        return this with { Deleted = backups.Count == 0 ? null : named + rest };
+    }
 
     /// <summary>What deserves a look although the backups are good.</summary>
     public IEnumerable<(string Found, string Advice)> Warnings()

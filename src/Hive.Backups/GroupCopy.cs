@@ -112,6 +112,8 @@ internal sealed class GroupCopy(
         return new VolumeCopy(claim.Namespace, claim.Name, source.Folder.Node, part, bytes, begun, policy, source.IsEmpty)
         {
             Moment = verdict,
+            ClaimUid = claim.Metadata.Uid,
+            Folder = source.Folder.Name,
         };
     }
 

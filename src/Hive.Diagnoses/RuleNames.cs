@@ -5,7 +5,7 @@ public static class RuleNames
 {
     public static IReadOnlyList<string> All { get; } =
     [
-        "autoscaler", "autoscaler-target", "backup-damaged", "backup-exposed", "backup-failed", "backup-missing",
+        "autoscaler", "autoscaler-target", "backup-damaged", "backup-exposed", "backup-failed", "backup-last-copy", "backup-missing",
         "backup-overdue", "backup-suspect", "busy-writer", "cannot-restart", "cannot-start", "certificate-limit",
         "certificate-order", "certificate-waits", "claim-in-use", "claim-lost", "claim-outgrown", "claim-pending",
         "clone-changed", "cluster-certificate", "cluster-went-back", "condition", "crash", "disk-full", "disruption-budget", "evicted",

@@ -68,6 +68,7 @@ public sealed class MachineTests
         Expect("no-backups", Warning, new() { Snapshots = [new("q", 5, false)] });
         Expect("snapshot-failed", Warning, new() { Backups = good, Snapshots = [new("q", 5, true)] });
         Expect("backup-overdue", Warning, new() { Backups = good with { Age = 201 } });
+        Expect("backup-last-copy", Warning, new() { Backups = good with { GoneClaims = [("deleted", "restore")] } });
         Expect("backup-suspect", Warning, new() { Backups = good with { Warnings = [("empty", "look"), ("old", "look")] } });
         Expect("backup-failed", Warning, new() { Backups = good with { Problem = "no folder" } });
         Expect("backup-failed", Failure, new() { Backups = good with { Problem = "no folder", Age = null } });

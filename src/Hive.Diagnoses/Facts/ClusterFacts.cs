@@ -106,6 +106,9 @@ public sealed record BackupHealth(long Interval, long? Age = null, long? Verifie
 
     /// <summary>What deserves a look although the backups are good.</summary>
     public IReadOnlyList<(string Found, string Advice)> Warnings { get; init; } = [];
+
+    /// <summary>The deleted or replaced claims whose last data is in a backup.</summary>
+    public IReadOnlyList<(string Found, string Advice)> GoneClaims { get; init; } = [];
 }
 
 /// <param name="Age">Of the queen's newest snapshot, in seconds.</param>

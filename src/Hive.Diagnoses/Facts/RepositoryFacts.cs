@@ -5,6 +5,8 @@ namespace Hive.Diagnoses;
 /// <param name="Writer">The queen that stored it. Null if that is not known.</param>
 public sealed record RepositoryFacts(bool IsFolder, string LastBackup, string? Writer)
 {
+    public const string LossAdvice = "find out what has deleted them. `hive backup enable` accepts the repository as it is";
+
     /// <summary>The writer has the folder on one file system with data of the cluster.</summary>
     public bool SharesDisk { get; init; }
 
@@ -36,8 +38,7 @@ public sealed record RepositoryFacts(bool IsFolder, string LastBackup, string? W
             "start the machine that has them, or mount their disk. If they are lost, `hive backup enable` begins a new repository");
     }
 
-    private Vital? JudgeLoss() => Loss is null ? null : new Vital("backup-missing", Severity.Warning, "have vanished", Loss,
-        "find out what has deleted them. `hive backup enable` accepts the repository as it is");
+    private Vital? JudgeLoss() => Loss is null ? null : new Vital("backup-missing", Severity.Warning, "have vanished", Loss, LossAdvice);
 
     private Vital? JudgePlace()
     {

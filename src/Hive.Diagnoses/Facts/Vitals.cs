@@ -99,6 +99,10 @@ public static class Vitals
         {
             yield return new("backup-suspect", Severity.Warning, "need a look", found, advice);
         }
+        foreach (var (found, advice) in backups.GoneClaims)
+        {
+            yield return new("backup-last-copy", Severity.Warning, "have the last data of a claim", found, advice);
+        }
     }
 
     /// <param name="place">Such as "in /var/lib/hive".</param>

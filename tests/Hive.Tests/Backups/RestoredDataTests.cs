@@ -50,6 +50,30 @@ public sealed class RestoredDataTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Restore_of_an_older_backup_does_not_shorten_the_retention()
+    {
+        Needs.Installed("restic");
+        _cluster = await TestCluster.StartAsync(queens: 1, drones: 1);
+        await HiveAsync("config", "set", "backupsKept", "1");
+        await BackUpAsync();
+        string oldest = (await ListBackupsAsync()).Single();
+        await HiveAsync("config", "set", "backupsKept", "5");
+        await HiveAsync("backup", "now");
+        await LoseQueenAsync();
+        await HiveAsync("backup", "restore", "cluster", "--keep-volumes", "--backup", oldest, "--cluster", In("cluster.json"),
+            "--repository", In("repository"), "--password-file", In("password"));
+        await StartAgainAsync();
+
+        string told = await HiveAsync("backup", "now");
+
+        Assert.Equal(3, (await ListBackupsAsync()).Length);
+        Assert.Contains("raised backupsKept to 5", told, StringComparison.Ordinal);
+        await HiveAsync("config", "set", "backupsKept", "1");
+        await HiveAsync("backup", "now");
+        Assert.Single(await ListBackupsAsync());
+    }
+
+    [Fact]
     public async Task Snapshot_restored_without_the_old_keys_gets_valid_tokens_and_lets_no_folder_expire()
     {
         const string SecretPath = "/api/v1/namespaces/default/secrets/token";
@@ -150,6 +174,9 @@ public sealed class RestoredDataTests : IAsyncLifetime
         await BackedUpCluster.QuickRepositoryAtAsync(In("repository"));
         await HiveAsync("backup", "enable", In("repository"), "--password-file", In("password"));
     }
+
+    private async Task<string[]> ListBackupsAsync() =>
+        [.. JsonNode.Parse(await HiveAsync("backup", "list", "-o", "json"))!["backups"]!.AsArray().Select(backup => $"{backup!["id"]}")];
 
     private async Task LoseQueenAsync()
     {

@@ -23,6 +23,8 @@ internal static class BackupCommands
         Now(),
         Cancel(),
         List(),
+        KeepCommands.Keep(),
+        KeepCommands.Release(),
         VerifyCommand.Create(),
         new Command("restore", "Restore a claim, a namespace, the volumes of a node or the cluster from a backup")
         {
@@ -103,13 +105,18 @@ internal static class BackupCommands
         using EtcdClient? store = cluster is { Etcd.Count: > 0 } ? EtcdClient.Connect(cluster) : null;
         BackupRecords? records = store is null ? null : await BackupRecords.ReadAsync(store, repository.Address.Text, cancellation);
         string? damage = records?.Damage?.Problem ?? catalog.Damage;
-        PrintBackups(catalog, form, backup => catalog.LacksParts(backup) ? "copy-missing"
+        HashSet<string> held = records?.Gone.HeldBackups() ?? [];
+        string TroubleOf(BackupPart backup) => catalog.LacksParts(backup) ? "copy-missing"
             : damage is not null ? "check-failed"
-            : records?.Verification.Failed == backup.Id ? "verify-failed" : "none");
+            : records?.Verification.Failed == backup.Id ? "verify-failed" : "none";
+        string KeptOf(BackupPart backup) => catalog.IsKept(backup) ? "by-owner" : held.Contains(backup.Id) ? "last-copy" : "no";
+
+        PrintBackups(catalog, form, TroubleOf, KeptOf);
         if (damage is not null) ConsoleReporter.Instance.Warn($"{RepositoryDamage.Describe(damage)}; {RepositoryDamage.Advice}");
     }
 
-    private static void PrintBackups(BackupCatalog catalog, OutputForm form, Func<BackupPart, string> troubleOf) =>
+    private static void PrintBackups(
+        BackupCatalog catalog, OutputForm form, Func<BackupPart, string> troubleOf, Func<BackupPart, string> keptOf) =>
         Print(form, "backups", [], catalog.Backups.Select(backup => new JsonObject
         {
             ["id"] = backup.Id,
@@ -119,6 +126,7 @@ internal static class BackupCommands
             ["volumes"] = backup.Volumes,
             ["complete"] = backup.IsComplete,
             ["trouble"] = troubleOf(backup),
+            ["kept"] = keptOf(backup),
         }));
 
     private static void PrintVolumes(BackupManifest manifest, OutputForm form)

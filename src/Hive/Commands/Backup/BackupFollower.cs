@@ -1,5 +1,6 @@
 using Hive.Backups;
 using Hive.Client.Etcd;
+using Hive.Diagnoses;
 using Hive.Terminal;
 
 namespace Hive.Commands.Backup;
@@ -43,9 +44,14 @@ internal sealed class BackupFollower(EtcdClient store, CancellationToken cancell
         BackupStatus status = records.Status;
         bool isGood = status.Good == status.Tried, isStored = status.Written == status.Tried;
         foreach (string line in isStored ? status.Account?.Split('\n') ?? [] : []) ConsoleReporter.Instance.Say(line);
+        if (status.Deleted is { } deleted) Console.WriteLine($"Deleted old backups: {deleted}");
         if (isGood) Console.WriteLine($"The backup {status.Id} is complete and checked.");
         if (isGood && records.Verification.Passed == status.Id) Console.WriteLine("It has passed its verification.");
-        foreach (var (found, advice) in status.Warnings()) ConsoleReporter.Instance.Warn($"{found}; {advice}");
+        foreach (var (found, advice) in status.Warnings().Concat(records.Gone.Warnings()))
+        {
+            ConsoleReporter.Instance.Warn($"{found}; {advice}");
+        }
+        if (records.Known?.Loss is { } loss) ConsoleReporter.Instance.Warn($"{loss}; {RepositoryFacts.LossAdvice}");
         string outcome = isGood ? "old backups were not deleted"
             : isStored ? "the backup is stored, but is not good"
             : "the backup has failed";
