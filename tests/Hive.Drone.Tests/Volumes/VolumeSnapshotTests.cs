@@ -83,6 +83,19 @@ public sealed class VolumeSnapshotTests : IDisposable, IVolumeWriters
     }
 
     [Fact]
+    public void Upload_to_any_folder_of_a_large_volume_leaves_the_copy_that_of_one_moment()
+    {
+        Mount("tmpfs");
+        string[] folders = [.. Enumerable.Range(0, 20).Select(number => Directory.CreateDirectory($"{Volume}/{number}").FullName)];
+        foreach (string folder in folders) File.WriteAllText($"{folder}/photo", "old");
+
+        VolumeSnapshot snapshot = TakeWhileBusy(new StagingScope(MostEntries: 4, QuietBytes: 0));
+        foreach (string folder in folders) File.WriteAllText($"{folder}/upload", "new");
+
+        Assert.Equal((_atPause, null), Read(snapshot));
+    }
+
+    [Fact]
     public void Quiet_volume_needs_neither_room_nor_a_pause()
     {
         Mount("tmpfs");

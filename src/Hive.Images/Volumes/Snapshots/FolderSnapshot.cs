@@ -14,10 +14,10 @@ internal sealed class FolderSnapshot(string folder, StagingArea area, StagingSco
     /// <summary>The begin of the last survey.</summary>
     private TimeSpan? _quietSince;
 
-    /// <summary>Stages the files that have changed recently, and older ones up to a size.</summary>
-    public void StageNewest(long quietBytes, CancellationToken cancellation)
+    /// <summary>Stages the files that have changed recently, older ones up to a size, and the lists of the folders.</summary>
+    public void StageNewest(long quietBytes, long listMemory, CancellationToken cancellation)
     {
-        var survey = FolderSurvey.Run(folder, scope.MostEntries, cancellation);
+        var survey = FolderSurvey.Run(folder, scope.MostEntries, listMemory, cancellation);
         TimeSpan recent = survey.Began - StagingScope.Recent;
         _quietSince = survey.Began;
 
@@ -29,6 +29,9 @@ internal sealed class FolderSnapshot(string folder, StagingArea area, StagingSco
             if (!isRecent) quietBytes -= candidate.UsedBytes;
             Choose(candidate.Name);
         }
+
+        // Any folder may get a new file. With its list staged, a file that is younger than the moment is simply not in the copy.
+        foreach (string name in survey.Folders) Choose(name);
         Refresh(isPaused: false, cancellation);
     }
 

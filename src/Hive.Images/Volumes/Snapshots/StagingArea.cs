@@ -12,8 +12,11 @@ public sealed class StagingArea(string folder, Func<long> roomBytes)
     /// <summary>At most this many files are created before the room is read again.</summary>
     public const long FilesOfGrant = GrantBytes / InodeBytes;
 
-    /// <summary>With entries of about 600 bytes, this is some 50,000 staged files.</summary>
-    private const long MostMemory = 32 << 20;
+    /// <summary>The memory for the lists of quiet folders. It holds some 400,000 names.</summary>
+    internal const long ListMemory = 32 << 20;
+
+    /// <summary>With entries of about 600 bytes, this is some 50,000 staged files beside those lists.</summary>
+    private const long MostMemory = ListMemory + (32 << 20);
 
     /// <summary>The free space is read again after this many bytes.</summary>
     private const long GrantBytes = 1 << 20;

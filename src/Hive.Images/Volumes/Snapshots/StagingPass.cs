@@ -39,12 +39,17 @@ internal sealed class StagingPass(StagingArea area, bool trustsStamps, bool isPa
         AddNewNames(staged, live, isSameFolder ? before : null);
     }
 
+    /// <summary>The memory of a staged entry without its link, attributes and list.</summary>
+    public static long MemoryOfEntry(string path) => EntryMemory + (2L * path.Length);
+
+    /// <summary>The memory of one name in the list of a staged folder.</summary>
+    public static long MemoryOfName(string name) => NameMemory + (2L * name.Length);
+
     private static long MemoryOf(VolumeEntry? entry)
     {
         if (entry?.Item is not { } item) return entry is null ? 0 : EntryMemory;
-        long names = entry.Names.Sum(name => NameMemory + (2L * name.Length));
         long attributes = item.Attributes.Sum(one => NameMemory + (2L * one.Name.Length) + one.Value.Length);
-        return EntryMemory + (2L * (item.Name.Length + item.Link.Length)) + names + attributes;
+        return MemoryOfEntry(item.Name) + (2L * item.Link.Length) + entry.Names.Sum(MemoryOfName) + attributes;
     }
 
     private void AddNewNames(StagedFile folder, VolumeFile live, VolumeEntry? before)

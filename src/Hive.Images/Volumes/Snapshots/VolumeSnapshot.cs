@@ -16,6 +16,7 @@ public sealed class VolumeSnapshot
 
     private readonly Dictionary<string, FolderSnapshot> _folders;
     private readonly StagingArea _area;
+    private readonly long _listMemory;
     private readonly long _start = Stopwatch.GetTimestamp();
     private readonly TimeSpan _startTime = FileStamp.Now;
     private string? _problem;
@@ -25,6 +26,7 @@ public sealed class VolumeSnapshot
     {
         _area = area;
         _folders = folders.Distinct().ToDictionary(folder => folder, folder => new FolderSnapshot(folder, area, scope));
+        _listMemory = scope.MostEntries > 0 ? StagingArea.ListMemory / Math.Max(1, _folders.Count) : 0;
     }
 
     /// <summary>How long the writers have waited.</summary>
@@ -72,7 +74,7 @@ public sealed class VolumeSnapshot
 
     private void StageNewest(long quietBytes, CancellationToken cancellation)
     {
-        foreach (FolderSnapshot folder in _folders.Values) folder.StageNewest(quietBytes, cancellation);
+        foreach (FolderSnapshot folder in _folders.Values) folder.StageNewest(quietBytes, _listMemory, cancellation);
     }
 
     /// <summary>Brings the staged files to one moment. Returns why that has failed, or null.</summary>
