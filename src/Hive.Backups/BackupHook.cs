@@ -45,6 +45,18 @@ internal sealed record BackupHook(string Annotation, string[] Command, string? C
     /// <summary>Lines for the account, about annotations that look like hooks and are not run.</summary>
     public static IEnumerable<string> DescribeIgnored(IEnumerable<Pod> pods) => pods.SelectMany(DescribeIgnored).Take(MostIgnored);
 
+    /// <summary>Lines for the account, about hooks that stand on a workload and not on its pod template.</summary>
+    public static IEnumerable<string> DescribeMisplaced(IEnumerable<(HiveObject Workload, PodTemplateSpec Template)> workloads)
+    {
+        IEnumerable<string> lines =
+            from one in workloads
+            from name in VeleroCommands.Append(BackupHookRights.Before).Append(BackupHookRights.After)
+            where one.Workload.Metadata.Annotations.ContainsKey(name) && !one.Template.Metadata.Annotations.ContainsKey(name)
+            let title = $"{one.Workload.Kind} {one.Workload.Namespace}/{one.Workload.Name}"
+            select $"{name} of {title} is not run, because it belongs on the pod template";
+        return lines.Take(MostIgnored);
+    }
+
     /// <summary>A JSON array is the command itself, for images without a shell. Any other text is a line for the shell.</summary>
     public static string[] CommandOf(string text) => WordsOf(text) ?? ["/bin/sh", "-c", text];
 

@@ -104,7 +104,7 @@ internal sealed class BackupRun(
             [.. fresh, .. earlier], [.. Problems], volumes.Account.Entries)
         {
             Images = images.Copies,
-            Remarks = [.. _remarks, .. images.Remarks, .. volumes.Remarks, .. BackupHook.DescribeIgnored(state.All<Pod>())],
+            Remarks = [.. _remarks, .. images.Remarks, .. volumes.Remarks, .. DescribeOmissions(state)],
             Retention = RetentionSettings.Of(StoredSettings.Read(live().Snapshot)),
         };
         string[] used = [.. earlier.Select(copy => copy.Part), .. images.Copies.Intersect(storedImages).Select(copy => copy.Part)];
@@ -113,6 +113,18 @@ internal sealed class BackupRun(
             cancellation);
         return (Id, manifest);
     }
+
+    private static IEnumerable<string> DescribeOmissions(SavedState state) =>
+    [
+        .. BackupHook.DescribeIgnored(state.All<Pod>()),
+        .. BackupHook.DescribeMisplaced(
+        [
+            .. state.All<Deployment>().Select(one => ((HiveObject)one, one.Spec.Template)),
+            .. state.All<StatefulSet>().Select(one => ((HiveObject)one, one.Spec.Template)),
+            .. state.All<DaemonSet>().Select(one => ((HiveObject)one, one.Spec.Template)),
+        ]),
+        .. UnsavedPaths.Describe(state.All<Pod>()),
+    ];
 
     private Dictionary<string, string> ReadKeys()
     {
