@@ -99,6 +99,11 @@ internal static class CopyOrder
         .Where(hook => item.Kind == "MutatingWebhookConfiguration" && hook.Items("rules").Any(NamesPods))
         .Select(hook => hook["clientConfig"]));
 
+    /// <summary>True if the rule of a webhook covers claims, volumes or their status.</summary>
+    public static bool NamesVolumes(JsonObject rule) => Names(rule, "apiGroups", "", "*")
+        && (rule["resources"] as JsonArray ?? [])
+            .Any(name => $"{name}".Split('/')[0] is "*" or "persistentvolumeclaims" or "persistentvolumes");
+
     /// <summary>Pods are made anew and need the policy. Other objects are copied with its changes.</summary>
     private static bool MutatesPods(SavedObject policy) =>
         policy.Spec["matchConstraints"] is JsonObject match && match.Items("resourceRules").Any(NamesPods);

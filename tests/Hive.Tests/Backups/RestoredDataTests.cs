@@ -74,6 +74,39 @@ public sealed class RestoredDataTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Restore_of_the_cluster_loads_its_claims_although_their_webhook_has_no_pod()
+    {
+        Needs.Installed("restic");
+        _cluster = await TestCluster.StartAsync(queens: 1, drones: 1);
+        string folder = await CreateClaimAsync("data");
+        await _cluster.ApplyAsync("default", """
+            apiVersion: admissionregistration.k8s.io/v1
+            kind: ValidatingWebhookConfiguration
+            metadata: {name: claims}
+            webhooks:
+            - name: claims.example.com
+              admissionReviewVersions: [v1]
+              sideEffects: None
+              clientConfig: {service: {namespace: default, name: absent}}
+              rules: [{apiGroups: [""], apiVersions: [v1], operations: ["*"], resources: [persistentvolumeclaims, persistentvolumes]}]
+            """);
+        await BackUpAsync();
+        await LoseQueenAsync();
+        Directory.Delete(folder, recursive: true);
+
+        Task<ToolResult> restore = _cluster.HiveAsync("backup", "restore", "cluster", "--cluster", In("cluster.json"),
+            "--repository", In("repository"), "--password-file", In("password"));
+        await Poll.UntilAsync(() => File.Exists(In("restoring")), "the state is restored");
+        await StartAgainAsync();
+        await _cluster.KillAsync("drone-1");
+        _cluster.Start("drone-1");
+        (await restore).Must();
+
+        Assert.Equal("first", await File.ReadAllTextAsync($"{await FolderAsync("data")}/rows"));
+        Assert.Empty((await Api.GetAsync<ValidatingWebhookConfiguration>("", "claims")).Webhooks[0].MatchConditions);
+    }
+
+    [Fact]
     public async Task Snapshot_restored_without_the_old_keys_gets_valid_tokens_and_lets_no_folder_expire()
     {
         const string SecretPath = "/api/v1/namespaces/default/secrets/token";

@@ -111,8 +111,11 @@ internal static class ClusterRestore
             NameAwaitedNodes(backup.Manifest, nodes);
             await images.AwaitNodeAsync(patience);
             await images.RunAsync();
-            ClaimAccount account = await new VolumeRestore(client, backup, cancellation)
+            Task<ClaimAccount> FillAsync() => new VolumeRestore(client, backup, cancellation)
                 .FillAsync(backup.ClaimsOf(saved, ""), "", copy => nodes.GetValueOrDefault(copy.Node, copy.Node), patience);
+            ClaimAccount account = backup.Manifest.Volumes.Count == 0
+                ? await FillAsync()
+                : await new WebhookExemption(client, saved, backup.Reporter).RunAsync(FillAsync, patience, cancellation);
             // Nodes of another architecture may have joined meanwhile.
             await images.RunAsync();
             images.Finish();
