@@ -13,12 +13,12 @@ internal sealed record CopyPlan(IReadOnlyList<CopyStep> Steps, PresentCluster Cl
         ? step.Object.MayManageClaims
         : step.Action is CopyAction.Create or CopyAction.Delete && CopyOrder.StageOf(step) >= CopyStage.CustomResources;
 
-    /// <summary>The plan with other steps. Those that need a refused claim or Secret wait.</summary>
+    /// <summary>The plan with other steps. Those that need a refused claim, Secret or isolation wait.</summary>
     public CopyPlan With(IEnumerable<CopyStep> steps)
     {
         CopyStep[] all = [.. steps];
         ILookup<string, SavedObject> lacking = all
-            .Where(step => step is { Action: CopyAction.Refuse, Saved.HoldsData: true, Present: null or { IsLeaving: true } })
+            .Where(step => step is { Action: CopyAction.Refuse, Saved.IsPrerequisite: true, Present: null or { IsLeaving: true } })
             .ToLookup(step => step.Object.Namespace, step => step.Object);
         CopyStep Held(CopyStep step) => NeedsData(step) && lacking[step.Object.Namespace].FirstOrDefault() is { } data
             ? step.Stopped(CopyAction.Wait, $"{data} was not copied")

@@ -114,7 +114,7 @@ internal sealed class ObjectCopier
     private void HoldBackIncompleteNamespaces()
     {
         Dictionary<string, SavedObject> missing = _copies
-            .Where(copy => copy is { Step.Action: CopyAction.Create, Saved.HoldsData: true, Result.Outcome: CopyOutcome.Failed })
+            .Where(copy => copy is { Step.Action: CopyAction.Create, Saved.IsPrerequisite: true, Result.Outcome: CopyOutcome.Failed })
             .Select(copy => copy.Saved).DistinctBy(item => item.Namespace).ToDictionary(item => item.Namespace, StringComparer.Ordinal);
         foreach (SingleCopy copy in _copies.Where(copy => copy.Result is null && CopyPlan.NeedsData(copy.Step)))
         {

@@ -5,6 +5,9 @@ namespace Hive.Transfer.Copying;
 /// <summary>An object as an API server returned it, with its <c>apiVersion</c> and <c>kind</c>.</summary>
 internal sealed class SavedObject(JsonObject json)
 {
+    /// <summary>The name of the network policy that isolates the copy of a namespace.</summary>
+    public const string IsolationName = "hive-isolation";
+
     public JsonObject Json { get; } = json;
 
     public string ApiVersion { get; } = $"{json["apiVersion"]}";
@@ -49,6 +52,13 @@ internal sealed class SavedObject(JsonObject json)
 
     /// <summary>A controller would create such an object again, but not with the same password or data.</summary>
     public bool HoldsData => IsClaim || Type == "Secret";
+
+    public bool IsNetworkPolicy => Type == "NetworkPolicy.networking.k8s.io";
+
+    public bool IsIsolation => IsNetworkPolicy && Name == IsolationName;
+
+    /// <summary>No workload of its namespace is created without it.</summary>
+    public bool IsPrerequisite => HoldsData || IsIsolation;
 
     public bool MayManageClaims => Type == "StatefulSet.apps" || IsCustom;
 

@@ -44,6 +44,29 @@ public sealed class RenamedNamespaceTests
     }
 
     [Fact]
+    public void Own_policy_cannot_open_an_isolated_copy()
+    {
+        SavedObject[] saved = Saved.Read("networking.k8s.io/v1 NetworkPolicy trial/open | | spec: {ingress: [{}], egress: [{}]}");
+
+        SavedObject[] copies = CopyIsolation.Apply(saved, "trial", []);
+
+        Assert.Equal(["open", "hive-isolation"], copies.Select(copy => copy.Name));
+        Assert.Equal("""{"ingress":[{}]}""", copies[0].Spec.ToJsonString());
+    }
+
+    [Fact]
+    public void Pods_come_after_the_isolation_and_wait_if_it_is_refused()
+    {
+        SavedObject[] copies = CopyIsolation.Apply(Saved.Read("v1 Pod trial/db"), "trial", []);
+        CopyPlan plan = CopyPlanner.Plan(copies, new PresentCluster([]), new CopyChoices());
+        Assert.True(plan.Steps[0].Object.IsIsolation);
+
+        plan = plan.With([plan.Steps[0].Stopped(CopyAction.Refuse, "forbidden"), plan.Steps[1]]);
+
+        Assert.Equal(CopyAction.Wait, plan.Steps[1].Action);
+    }
+
+    [Fact]
     public void Copy_is_on_no_shared_network()
     {
         SavedObject copy = _renamed.Rename(Saved.Read("v1 Namespace shop | labels: {shared-network.hive.io/edge: shop, team: a}"))[0];

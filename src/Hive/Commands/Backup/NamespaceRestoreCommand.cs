@@ -24,6 +24,10 @@ internal static class NamespaceRestoreCommand
     {
         Description = "Restore it as a new namespace with this name, which takes no host or address from the original",
     };
+    private static readonly Option<bool> Isolate = new("--isolate")
+    {
+        Description = "With --as: a network policy lets the pods of the copy call only each other, DNS and their own node",
+    };
     private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Only show what would change" };
     private static readonly Option<bool> Yes = new("--yes", "-y") { Description = "Restore roles and bindings without asking" };
 
@@ -31,7 +35,7 @@ internal static class NamespaceRestoreCommand
     {
         Command command = RepositoryOptions.WithRepository(new("namespace", "Restore the objects and volumes that a namespace lacks")
         {
-            Name, RepositoryOptions.Backup, As, Overwrite, DryRun, Yes,
+            Name, RepositoryOptions.Backup, As, Isolate, Overwrite, DryRun, Yes,
         });
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, context => RunAsync(parsed, context, cancellation)));
         return command;
@@ -41,7 +45,13 @@ internal static class NamespaceRestoreCommand
     {
         string space = parsed.GetRequiredValue(Name);
         string target = parsed.GetValue(As) ?? space;
-        if (target != space) await CheckTargetAsync(new VolumeObjects(context.Client, cancellation), space, target);
+        if (target == space && parsed.GetValue(Isolate)) throw new UsageException("--isolate needs --as with another name");
+        bool isolates = false;
+        if (target != space)
+        {
+            Namespace? earlierCopy = await FindTargetAsync(new VolumeObjects(context.Client, cancellation), space, target);
+            isolates = ChooseIsolation(parsed, target, earlierCopy);
+        }
         using Restic restic = await RepositoryOptions.OpenAsync(parsed, context.Client, cancellation);
         ChosenBackup backup = await ChosenBackup.ToRestoreAsync(
             restic, parsed.GetValue(RepositoryOptions.Backup), context.Settings.ReadOwnAuthority(), ConsoleReporter.Instance, cancellation);
@@ -50,6 +60,8 @@ internal static class NamespaceRestoreCommand
         SavedObject[] saved = [.. SavedNamespace.ObjectsOf(space, state, claims).Select(json => new SavedObject(json))];
         var renamed = new RenamedNamespace(space, target);
         if (target != space) (saved, claims) = (renamed.Rename(saved), renamed.Rename(claims));
+        if (isolates) saved = CopyIsolation.Apply(saved, target, renamed.Notes);
+        saved = [.. saved, .. await NeededDefinitions.FindMissingAsync(context.Client, state, saved, cancellation)];
         LatestRights? rights = await LatestRights.FindAsync(context.Client, space, cancellation);
         LatestRights? ofCopy = target == space ? null : await LatestRights.FindAsync(context.Client, target, cancellation);
         KeepConfinement(saved, [rights, ofCopy]);
@@ -101,12 +113,29 @@ internal static class NamespaceRestoreCommand
         }
     }
 
-    /// <summary>The users of another namespace must not get the Secrets and the data by a slip.</summary>
-    private static async Task CheckTargetAsync(VolumeObjects objects, string space, string target)
+    /// <summary>An earlier copy stays as it is. Its pods may have run already, and its policies may have egress rules.</summary>
+    private static bool ChooseIsolation(ParseResult parsed, string target, Namespace? earlierCopy)
+    {
+        if (earlierCopy?.Metadata.Annotations.Get(CopyIsolation.Annotation) == "true") return true;
+        if (parsed.GetValue(Isolate) && earlierCopy is not null)
+        {
+            throw new UsageException($"{target} exists, and is not isolated; delete it, or choose a new name. Nothing was changed");
+        }
+        if (parsed.GetValue(Isolate)) return true;
+
+        string risk = $"{target} has the Secrets of the original, and can call its databases and outside servers";
+        bool canAsk = earlierCopy is null && !Console.IsInputRedirected && !parsed.GetValue(Yes) && !parsed.GetValue(DryRun);
+        if (canAsk) return Confirmation.Ask($"The copy {risk}. Isolate it?", "the copy is not isolated");
+        ConsoleReporter.Instance.Warn($"the copy {risk}. --isolate prevents that for a new copy");
+        return false;
+    }
+
+    /// <summary>Returns an earlier copy, or null. The users of another namespace must not get the Secrets and the data by a slip.</summary>
+    private static async Task<Namespace?> FindTargetAsync(VolumeObjects objects, string space, string target)
     {
         if (Names.Label(target) is { } problem) throw new UsageException($"--as needs the name of a namespace: {problem}");
         Namespace? present = await objects.FindAsync<Namespace>("", target);
-        if (present is null || present.Metadata.Annotations.Get(RenamedNamespace.Annotation) == space) return;
+        if (present is null || present.Metadata.Annotations.Get(RenamedNamespace.Annotation) == space) return present;
         throw new UsageException($"the namespace {target} exists, and is no copy of {space}; choose a new name. Nothing was changed");
     }
 
