@@ -91,11 +91,15 @@ public sealed class RepositoryTests
         Assert.Equal("honey\nfirst\n", await InPodAsync("echo $CODE; cat /data/dump"));
         await KubectlAsync("get", "shelves", "top");
 
-        // The next good backup lets both earlier ones expire.
+        // Both earlier backups stay for the deleted claim, until they are released.
         await InPodAsync("echo third >/data/rows");
         await HiveAsync("backup", "now");
-        JsonArray backups = JsonNode.Parse(await HiveAsync("backup", "list", "-o", "json"))!["backups"]!.AsArray();
-        Assert.Equal(3, (int?)Assert.Single(backups)!["number"]);
+        async Task<JsonArray> ListAsync() => JsonNode.Parse(await HiveAsync("backup", "list", "-o", "json"))!["backups"]!.AsArray();
+        JsonArray backups = await ListAsync();
+        Assert.Equal(["last-copy", "last-copy", "no"], backups.Select(backup => $"{backup!["kept"]}"));
+        await HiveAsync("backup", "release", $"{backups[1]!["id"]}", "--last-copies");
+        await HiveAsync("backup", "now");
+        Assert.Equal(4, (int?)Assert.Single(await ListAsync())!["number"]);
         Assert.Equal(2, Directory.GetFiles(Path.Combine(repository, "snapshots")).Length);
 
         await InPodAsync("echo fourth >/data/rows");
