@@ -1,5 +1,7 @@
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Hive.EndToEnd.Shop.Steps;
+using Hive.TestKit;
 using Hive.TestKit.Racks;
 using Xunit;
 
@@ -32,7 +34,13 @@ internal static class Restores
         await lost.SufferAsync(Trouble.PowerOff, async () =>
         {
             await shop.UntilToldAsync("standby-waits");
-            (await shop.Owner.TypeAsync("backup", "restore", "node", lost.Node, "--yes")).Must();
+            string[] restore = ["backup", "restore", "node", lost.Node, "--yes"];
+            ToolResult first = await shop.Owner.TypeAsync(restore);
+
+            // If the later write has reached the standby, only a named backup replaces that copy.
+            Match refusal = Regex.Match(first.All, @"shop/diary.*hive volume failover diary.* --backup (\w+) loads");
+            ToolResult last = refusal.Success ? await shop.Owner.TypeAsync([.. restore, "--backup", refusal.Groups[1].Value]) : first;
+            last.Must();
         });
         await shop.SettleAsync();
         Assert.Equal("saved", await shop.RunWithAsync("diary", "cat /data/note"));

@@ -37,7 +37,10 @@ internal static class DyingTerminal
             command.Kill();
         }
         say($"the command is killed, and operation {begun} goes on");
-        return await rack.HiveAsync(["operation", "follow", begun!], Tool.Timeout);
+        ToolResult rest = await rack.HiveAsync(["operation", "follow", begun!], Tool.Timeout);
+
+        // The command has printed its preview before it died.
+        return new ToolResult(rest.ExitCode, await output + rest.Output, await error + rest.Error);
     }
 
     /// <summary>Returns an empty text if there is no operation, and null if the queens give no list.</summary>
