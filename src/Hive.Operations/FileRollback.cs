@@ -1,3 +1,5 @@
+using Hive.Operations.Verdicts;
+
 namespace Hive.Operations;
 
 /// <summary>A claim, and the snapshot to which its files go back. Its partners go back to the same moment.</summary>
@@ -87,6 +89,8 @@ public sealed record FileRollback(string Namespace, IReadOnlyList<RollbackGoal> 
         foreach (UndoneWorkload workload in Objects!.Workloads)
         {
             var versions = new UndoneVersions(facts, Namespace, workload);
+            if (workload.Restored is null && versions.FindVersion() is { } restored) return Remember(workload, restored);
+
             string occasion = $"undo of {workload}";
             if (FindChosen(occasion) is not { } chosen) return versions.ScaleDown() ?? Choose(occasion, versions.ListPods());
             if (versions.Stop(chosen.Uids) is { } stop) return stop;
@@ -94,13 +98,33 @@ public sealed record FileRollback(string Namespace, IReadOnlyList<RollbackGoal> 
         return new Decision.Advance(this with { Phase = RollbackPhase.Files });
     }
 
+    private Decision.Advance Remember(UndoneWorkload workload, WorkloadVersion restored)
+    {
+        UndoneWorkload[] workloads = [.. Objects!.Workloads.Select(one => one == workload ? one with { Restored = restored } : one)];
+        return new Decision.Advance(this with { Objects = Objects with { Workloads = workloads } });
+    }
+
+    /// <summary>Fails if another command has replaced a restored version. Returns null if none has.</summary>
+    private Decision? CheckVersions(Facts facts, string effect)
+    {
+        bool IsReplaced(UndoneWorkload one) => one.Restored?.IsReplacedBy(new UndoneVersions(facts, Namespace, one).FindVersion()) == true;
+
+        if (Objects?.Workloads.FirstOrDefault(IsReplaced) is not { } replaced) return null;
+        return NameUnfinished(Decision.Fail($"another command has changed {replaced} meanwhile, {effect}"));
+    }
+
     private Decision RollBackFiles(Facts facts)
     {
-        if (Goals.FirstOrDefault(goal => !goal.IsOrdered) is { } unordered) return Order(facts, unordered);
+        bool hasBegun = Goals.Any(goal => goal.IsOrdered);
+        if (Goals.FirstOrDefault(goal => !goal.IsOrdered) is { } unordered)
+        {
+            Decision order = Order(facts, unordered);
+            return hasBegun || order is Decision.Advance ? order : CheckVersions(facts, "so the files stay as they are") ?? order;
+        }
 
         // One pod may have claims of several goals, so no goal waits for another.
         Decision[] next = [.. Goals.Where(goal => !goal.IsDone).Select(goal => Await(facts, goal))];
-        if (next.Length == 0) return new Decision.Done();
+        if (next.Length == 0) return CheckVersions(facts, "and that version runs on the restored files") ?? new Decision.Done();
         return next.FirstOrDefault(decision => decision is Decision.Run or Decision.Advance) ?? next[0];
     }
 

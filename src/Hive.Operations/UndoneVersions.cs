@@ -1,10 +1,14 @@
 using System.Globalization;
+using Hive.Operations.Verdicts;
 
 namespace Hive.Operations;
 
 /// <param name="Kind">Deployment, StatefulSet or DaemonSet.</param>
 public sealed record UndoneWorkload(string Kind, string Name)
 {
+    /// <summary>The restored version. Null until the objects have gone back.</summary>
+    public WorkloadVersion? Restored { get; init; }
+
     public override string ToString() => $"{Kind.ToLowerInvariant()}.apps/{Name}";
 }
 
@@ -31,6 +35,11 @@ internal sealed class UndoneVersions(Facts facts, string space, UndoneWorkload w
         }
         return undone.Any(set => set.Status.ObservedGeneration < set.Metadata.Generation) ? waiting : null;
     }
+
+    /// <summary>Returns null if the workload is gone.</summary>
+    public WorkloadVersion? FindVersion() => FindWorkload() is var (present, _)
+        ? WorkloadVersion.Of(present, present is Deployment ? ListOwned<ReplicaSet>(present) : [])
+        : null;
 
     public IEnumerable<Pod> ListPods()
     {

@@ -49,9 +49,9 @@ public sealed class RolloutRules(IReadOnlyList<HiveObject> objects, WaitGoal goa
         if (value is null or { Metadata.DeletionTimestamp: not null }) return new(target, RolloutStage.Failed, "is deleted");
         RolloutState state = value switch
         {
-            Deployment deployment => OfDeployment(deployment),
-            StatefulSet set => OfStatefulSet(set),
-            DaemonSet set => OfDaemonSet(set),
+            Deployment one => AwaitAvailable(OfDeployment(one), one.Spec.MinReadySeconds, one.Status.AvailableReplicas),
+            StatefulSet set => AwaitAvailable(OfStatefulSet(set), set.Spec.MinReadySeconds, set.Status.AvailableReplicas),
+            DaemonSet set => AwaitAvailable(OfDaemonSet(set), set.Spec.MinReadySeconds, set.Status.NumberAvailable),
             ReplicaSet set => OfPods(set, set.Spec.Replicas ?? 1, PodsOf(set), old: 0),
             Job job => OfJob(job),
             Pod { Status.Phase: PodPhase.Succeeded } => State(value, RolloutStage.Done, "has completed"),
@@ -63,7 +63,8 @@ public sealed class RolloutRules(IReadOnlyList<HiveObject> objects, WaitGoal goa
             _ => throw Invariant.Fail($"no rule for {target}"),
         };
         bool isEnough = NeedsOnlyStart && FindPods(state).Any(HasStarted);
-        return isEnough ? new(target, RolloutStage.Done, "has started") : state with { Target = target };
+        if (isEnough) state = State(value, RolloutStage.Done, "has started");
+        return state with { Target = target, Version = WorkloadVersion.Of(value, Owned<ReplicaSet>(value)) };
     }
 
     internal static IEnumerable<ContainerStatus> ContainersOf(Pod pod) =>
@@ -72,6 +73,17 @@ public sealed class RolloutRules(IReadOnlyList<HiveObject> objects, WaitGoal goa
     private static RolloutState State(HiveObject value, RolloutStage stage, string text) => new(WaitTarget.Of(value), stage, text);
 
     private static RolloutState Unseen(HiveObject value) => State(value, RolloutStage.Underway, "waits for its controller");
+
+    private static RolloutState AwaitAvailable(RolloutState state, int minReadySeconds, int available)
+    {
+        bool isTooYoung = state.Stage == RolloutStage.Done && minReadySeconds > 0 && available < state.Pods.Count;
+        return isTooYoung ? state with { Stage = RolloutStage.Underway, Text = $"{state.Text}, but not for minReadySeconds yet" } : state;
+    }
+
+    /// <summary>The wait goes on, because a script may delete the old pods beside it.</summary>
+    private static RolloutState NameStrategy(RolloutState state, string strategy, int old) => strategy == "OnDelete" && old > 0
+        ? state with { Text = $"{state.Text}. Its update strategy is OnDelete, so delete the old pods" }
+        : state;
 
     private RolloutState OfDeployment(Deployment deployment)
     {
@@ -116,7 +128,8 @@ public sealed class RolloutRules(IReadOnlyList<HiveObject> objects, WaitGoal goa
         int firstUpdated = (set.Spec.Ordinals?.Start ?? 0) + (set.Spec.UpdateStrategy.RollingUpdate?.Partition ?? 0);
         bool IsKept(Pod pod) => int.TryParse(pod.Name.Split('-')[^1], out int ordinal) && ordinal < firstUpdated;
         Pod[] current = [.. PodsOf(set).Where(pod => IsKept(pod) || pod.Metadata.Labels.Get(RevisionLabel) == set.Status.UpdateRevision)];
-        return OfPods(set, set.Spec.Replicas ?? 1, current, CountRunning(set) - current.Length);
+        int old = CountRunning(set) - current.Length;
+        return NameStrategy(OfPods(set, set.Spec.Replicas ?? 1, current, old), set.Spec.UpdateStrategy.Type, old);
     }
 
     private RolloutState OfDaemonSet(DaemonSet set)
@@ -125,7 +138,8 @@ public sealed class RolloutRules(IReadOnlyList<HiveObject> objects, WaitGoal goa
         if (set.Status.DesiredNumberScheduled == 0) return State(set, RolloutStage.Hindered, "no node suits it");
         string? revision = Owned<ControllerRevision>(set).MaxBy(one => one.Revision)?.Metadata.Labels.Get(RevisionLabel);
         Pod[] current = [.. PodsOf(set).Where(pod => pod.Metadata.Labels.Get(RevisionLabel) == revision)];
-        return OfPods(set, set.Status.DesiredNumberScheduled, current, CountRunning(set) - current.Length);
+        int old = CountRunning(set) - current.Length;
+        return NameStrategy(OfPods(set, set.Status.DesiredNumberScheduled, current, old), set.Spec.UpdateStrategy.Type, old);
     }
 
     private RolloutState OfJob(Job job)

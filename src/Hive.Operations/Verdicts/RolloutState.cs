@@ -25,6 +25,9 @@ public sealed record RolloutState(WaitTarget Target, RolloutStage Stage, string 
     /// <summary>The pods of the wanted version.</summary>
     public IReadOnlyList<PodRun> Pods { get => field ?? []; init; }
 
+    /// <summary>Null unless the object is a workload whose template can change.</summary>
+    public WorkloadVersion? Version { get; init; }
+
     public bool Has(Pod pod) => Pods.Any(run => run.Uid == pod.Metadata.Uid);
 
     /// <summary>Returns the state of an object in which <c>hive why</c> has found a failure.</summary>

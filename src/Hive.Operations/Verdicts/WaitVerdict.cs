@@ -12,6 +12,7 @@ public sealed class WaitVerdict(TimeSpan timeout, TimeSpan settle)
     public static readonly TimeSpan UsualSettle = TimeSpan.FromSeconds(12);
 
     private readonly Dictionary<string, int> _firstRestarts = [];
+    private readonly Dictionary<WaitTarget, WorkloadVersion> _firstVersions = [];
     private Dictionary<WaitTarget, TimeSpan> _hinderedSince = [];
     private TimeSpan? _wellSince;
     private string _runs = "";
@@ -26,6 +27,7 @@ public sealed class WaitVerdict(TimeSpan timeout, TimeSpan settle)
     {
         PodRun[] pods = [.. states.SelectMany(state => state.Pods)];
         foreach (PodRun pod in pods) _firstRestarts.TryAdd(pod.Uid, pod.Restarts);
+        foreach (RolloutState state in states.Where(one => one.Version is not null)) _firstVersions.TryAdd(state.Target, state.Version!);
         _hinderedSince = states.Where(state => state.Stage == RolloutStage.Hindered)
             .ToDictionary(state => state.Target, state => _hinderedSince.GetValueOrDefault(state.Target, now));
 
@@ -44,6 +46,10 @@ public sealed class WaitVerdict(TimeSpan timeout, TimeSpan settle)
     private RolloutState? FindFailure(RolloutState state, TimeSpan now, bool isDisturbed)
     {
         if (state.Stage == RolloutStage.Failed) return state;
+        if (_firstVersions.GetValueOrDefault(state.Target)?.IsReplacedBy(state.Version) == true)
+        {
+            return state with { Text = "another command has replaced the awaited version; `hive history` shows it" };
+        }
         if (state.Pods.Any(pod => pod.Restarts - _firstRestarts[pod.Uid] > MostRestarts))
         {
             return state with { Text = "keeps restarting" };

@@ -21,6 +21,7 @@ internal sealed class RolloutReader(KubernetesClient client, CancellationToken c
         ApiAnswer answer = await client.GetAsync(question.ToPathAndQuery(), cancellation);
         if (RefusalException.MayPass(answer)) throw new RefusalException(answer.Message, isPassing: true);
 
+        // After any other refusal too, the lists either give the verdict, or name the missing right.
         RolloutList? told = answer is { Ok: true, Body: { } body } ? OperationJson.Read<RolloutList>(HiveJson.WriteNode(body)) : null;
         return told ?? await JudgeHereAsync(question);
     }

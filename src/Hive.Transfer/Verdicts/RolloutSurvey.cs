@@ -78,8 +78,9 @@ internal sealed class RolloutSurvey(KubernetesClient client, WaitGoal goal, IRep
             states.AddRange(answer.Items);
         }
 
-        // A Service is in the answer of each part whose pods it selects. Its state as a target tells more.
-        return [.. states.GroupBy(state => state.Target).Select(same => same.MaxBy(state => state.Text.Length)!)];
+        // A Service is also in the answer of each part whose pods it selects, but without a text.
+        static RolloutState Choose(IEnumerable<RolloutState> same) => same.FirstOrDefault(state => state.Text.Length > 0) ?? same.First();
+        return [.. states.GroupBy(state => state.Target).Select(Choose)];
     }
 
     private async Task<List<RolloutState>> CallAsync(List<RolloutState> states)

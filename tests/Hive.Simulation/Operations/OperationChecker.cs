@@ -19,6 +19,9 @@ internal sealed class OperationChecker(PodsWorld world, OperationStore records, 
     /// <summary>The names of the pods without a controller that an operation must create again, with their former UIDs.</summary>
     private readonly SortedDictionary<string, string> _owedPods = new(StringComparer.Ordinal);
 
+    /// <summary>The rollbacks whose objects have gone back, with the database's image after that.</summary>
+    private readonly Dictionary<long, string> _restoredImages = [];
+
     private int _done;
 
     public (string Name, long Count)[] Counts => [("operations", _ended.Count), ("done", _done)];
@@ -28,8 +31,7 @@ internal sealed class OperationChecker(PodsWorld world, OperationStore records, 
     /// <summary>The claims whose marks a command of an earlier release has written.</summary>
     public HashSet<string> MarkedByHand { get; } = [];
 
-    /// <summary>The rollbacks whose objects have gone back.</summary>
-    public HashSet<long> RestoredObjects { get; } = [];
+    public void NoteRestoredObjects(long rollback) => _restoredImages[rollback] = DatabaseImage();
 
     public bool Owes(string pod) => _owedPods.ContainsKey(pod);
 
@@ -127,13 +129,17 @@ internal sealed class OperationChecker(PodsWorld world, OperationStore records, 
     {
         StandbyRecord record = RecordOf(goal.Claim);
         bool hasSameFiles = record.Epoch == goal.Epoch;
-        if (entry.Record.State == OperationState.Done) Violation.Unless(!hasSameFiles, "done-means-done", () => Describe(entry));
+        bool hasOtherProgram = _restoredImages.TryGetValue(entry.Id, out string? image) && image != DatabaseImage();
+        bool isDone = entry.Record.State == OperationState.Done;
+        Violation.Unless(!isDone || !(hasSameFiles || hasOtherProgram), "done-means-done", () => Describe(entry));
 
         // That fault puts a record from before the rollback in place.
         if (world.Has(Faults.OldRecords)) return;
-        bool isHalfDone = RestoredObjects.Contains(entry.Id) && hasSameFiles && record.Change is null;
+        bool isHalfDone = _restoredImages.ContainsKey(entry.Id) && hasSameFiles && record.Change is null;
         Violation.Unless(!isHalfDone || record.PendingRollback is not null, "half-a-rollback-is-told", () => Describe(entry));
     }
+
+    private string DatabaseImage() => world.Witness.View.All<Deployment>().Single().Value.Spec.Template.Spec.Containers[0].Image;
 
     private StandbyRecord RecordOf(string claim) => StandbyStorage.RecordOf(VolumeOf(claim))!;
 

@@ -106,7 +106,7 @@ internal sealed class SimSite(PodsWorld world, OperationLeaders leaders, Operati
         long[] rollbacks = [.. leaders.Checker.Running.Where(IsRestoringObjects).Select(entry => entry.Id)];
         string refusal = await leaders.RestoreObjects!();
         if (refusal.Length > 0) throw new OperationRefusal(refusal);
-        if (rollbacks is [var only]) leaders.Checker.RestoredObjects.Add(only);
+        if (rollbacks is [var only]) leaders.Checker.NoteRestoredObjects(only);
     }
 
     private static bool IsRestoringObjects(OperationEntry entry) =>

@@ -38,6 +38,51 @@ public sealed class WaitVerdictTests
     }
 
     [Theory]
+    [InlineData("web:2", "new", false)]
+    [InlineData("web:2", "reloaded", false)]
+    [InlineData("web:2", "old", true)]
+    [InlineData("web:3", "new", true)]
+    public void Wait_fails_if_another_command_replaces_its_version(string image, string setting, bool fails)
+    {
+        static PodTemplateSpec Template(string image, string setting) =>
+            new() { Spec = new() { Containers = [new() { Image = image, Env = [new() { Name = "A", Value = setting }] }] } };
+        static RolloutState StateOf(RolloutStage stage, PodTemplateSpec template) => new(Web, stage, "")
+        {
+            Version = WorkloadVersion.Of(
+                new Deployment { Spec = new() { Template = template } }, [new() { Spec = new() { Template = Template("web:2", "old") } }]),
+        };
+        var verdict = new WaitVerdict(TimeSpan.FromMinutes(1), settle: TimeSpan.Zero);
+
+        verdict.Observe([StateOf(RolloutStage.Underway, Template("web:2", "new"))], TimeSpan.Zero);
+        verdict.Observe([StateOf(RolloutStage.Done, Template(image, setting))], TimeSpan.FromSeconds(1));
+
+        Assert.Equal((!fails, fails), (verdict.IsSettled, verdict.Failures.Count > 0));
+    }
+
+    [Theory]
+    [InlineData("OnDelete", "old", 0, "Underway: 0 of 1 ready, 1 old left. Its update strategy is OnDelete, so delete the old pods")]
+    [InlineData("RollingUpdate", "new", 40, "Underway: 1 of 1 ready, but not for minReadySeconds yet")]
+    [InlineData("OnDelete", "new", 0, "Done: 1 of 1 ready")]
+    public void StatefulSet_names_what_it_waits_for(string strategy, string revision, int minReadySeconds, string expected)
+    {
+        var set = new StatefulSet
+        {
+            Metadata = new() { Name = "db", Uid = "db" },
+            Spec = new() { MinReadySeconds = minReadySeconds, UpdateStrategy = new() { Type = strategy } },
+            Status = new() { UpdateRevision = "new" },
+        };
+        var pod = new Pod
+        {
+            Metadata = new() { OwnerReferences = [new() { Uid = "db" }], Labels = StringMap.Of(("controller-revision-hash", revision)) },
+            Status = new() { Conditions = [new() { Type = "Ready", Status = "True" }] },
+        };
+
+        RolloutState state = new RolloutRules([set, pod]).Judge(WaitTarget.Of(set));
+
+        Assert.Equal(expected, $"{state.Stage}: {state.Text}");
+    }
+
+    [Theory]
     [InlineData(2, 1, "2", "", "Done")]
     [InlineData(1, 1, "2", "", "Underway")]
     [InlineData(2, 0, "2", "", "Underway")]
