@@ -50,6 +50,9 @@ internal sealed class ReplicaChecker
 
     public long Rollbacks { get; private set; }
 
+    /// <summary>When a fault last put older records in place. Null if none has.</summary>
+    public TimeSpan? RecordsRestoredAt { get; private set; }
+
     public long RecordWrites { get; private set; }
 
     public bool IsServing => _writers.Any(writer => writer.Container.IsRunning);
@@ -117,6 +120,7 @@ internal sealed class ReplicaChecker
     /// <summary>The next changes of records are no decisions of Hive.</summary>
     public void BeginRestoreOfQueens(bool isAnnounced)
     {
+        RecordsRestoredAt = _world.Timeline.Now;
         Evidence.NoteRestoreOfQueens(isAnnounced);
         _isRestoringQueens = true;
     }

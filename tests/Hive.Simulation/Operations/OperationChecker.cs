@@ -22,6 +22,8 @@ internal sealed class OperationChecker(PodsWorld world, OperationStore records, 
     /// <summary>The rollbacks whose objects have gone back, with the database's image after that.</summary>
     private readonly Dictionary<long, string> _restoredImages = [];
 
+    private readonly Dictionary<long, TimeSpan> _firstSeen = [];
+
     private int _done;
 
     public (string Name, long Count)[] Counts => [("operations", _ended.Count), ("done", _done)];
@@ -63,6 +65,7 @@ internal sealed class OperationChecker(PodsWorld world, OperationStore records, 
         MarkedByHand.RemoveWhere(claim => VolumeMove.TargetOf(VolumeOf(claim)) is null);
         foreach (OperationEntry entry in records.List(world.Api.Storage.Local))
         {
+            _firstSeen.TryAdd(entry.Id, world.Timeline.Now);
             if (entry.Record.Workflow is NodeDrain drain && !_ended.Contains(entry.Id)) _drainedPods.TryAdd(entry.Id, UidsOn(drain.Node));
             if (entry.Record.HasEnded && _ended.Add(entry.Id)) CheckEnd(entry);
         }
@@ -133,8 +136,8 @@ internal sealed class OperationChecker(PodsWorld world, OperationStore records, 
         bool isDone = entry.Record.State == OperationState.Done;
         Violation.Unless(!isDone || !(hasSameFiles || hasOtherProgram), "done-means-done", () => Describe(entry));
 
-        // That fault puts a record from before the rollback in place.
-        if (world.Has(Faults.OldRecords)) return;
+        // Such a fault takes only the volume's record back, while a real restore also takes back the objects.
+        if (world.Replicas!.RecordsRestoredAt >= _firstSeen[entry.Id]) return;
         bool isHalfDone = _restoredImages.ContainsKey(entry.Id) && hasSameFiles && record.Change is null;
         Violation.Unless(!isHalfDone || record.PendingRollback is not null, "half-a-rollback-is-told", () => Describe(entry));
     }
