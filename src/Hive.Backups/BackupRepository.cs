@@ -138,7 +138,7 @@ internal sealed class BackupRepository(Restic restic)
 
     /// <summary>Writes a mark that keeps a backup. A tag on the backup itself would change its id.</summary>
     public Task KeepAsync(BackupPart backup, CancellationToken cancellation) =>
-        WriteMarkAsync("keep.txt", $"{BackupPart.KeepName}={backup.Ids[^1]}", $"hive backup keep {backup.Id}", cancellation);
+        WriteMarkAsync("keep.txt", $"{BackupPart.KeepName}={backup.Ids[^1]}", $"Keeps the backup {backup.Id}.", cancellation);
 
     public async Task ForgetMarksAsync(IReadOnlyList<string> marks, CancellationToken cancellation)
     {
