@@ -73,12 +73,6 @@ internal sealed class Inquiry(ClusterView cluster, ITimeline timeline, Trouble t
             + (one.Entry.Undo is { } undo ? $" ({undo.Command})" : "")));
     }
 
-    /// <summary>The last lines of a pod's last crash, if the caller may read its log.</summary>
-    public IEnumerable<string> LastLines(IEnumerable<Pod> pods) => pods.Take(DiagnosisLimits.Names).Where(cluster.MayReadLog)
-        .SelectMany(pod => EntriesOf(cluster.NameOf(pod))
-            .Where(entry => entry.Lines.Count > 0 && Time.From(entry.Time) >= pod.Metadata.CreationTimestamp))
-        .Take(1).SelectMany(entry => entry.Lines.TakeLast(DiagnosisLimits.Lines)).Select(line => $"log: {Words.Quote(line)}");
-
     private static bool IsWrite(TimelineEntry entry) =>
         entry is { Type: EntryType.Created or EntryType.Changed or EntryType.Deleted, Subject: not null };
 
