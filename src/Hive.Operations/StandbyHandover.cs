@@ -33,18 +33,33 @@ public sealed class StandbyHandover
         return handover;
     }
 
-    /// <summary>Says for which first copy the pod's successor would have to wait. Returns null if there is none.</summary>
+    /// <summary>Says for which copy the pod's successor would have to wait. Returns null if there is none.</summary>
     public static string? FindMissingCopy(Facts facts, Pod pod)
     {
         if (!PodClaims.Of(pod).Any()) return null;
         foreach (PersistentVolume volume in new StandbyHandover(facts, pod.Spec.NodeName).ListVolumes())
         {
             if (volume.Spec.ClaimRef is not { } claim || claim.Namespace != pod.Namespace) continue;
-            if (StandbyStorage.RecordOf(volume) is not { IsSettled: true, Standby: { } standby, HasCopy: false }) continue;
-            if (PodClaims.Of(pod).Contains(claim.Name)) return $"{standby} has no copy of its claim {claim.Name} yet";
+            if (!PodClaims.Of(pod).Contains(claim.Name) || StandbyStorage.RecordOf(volume) is not { IsSettled: true } record) continue;
+            if (FindMissingCopy(facts, record, claim.Name) is { } missing) return missing;
         }
         return null;
     }
+
+    private static string? FindMissingCopy(Facts facts, StandbyRecord record, string claim)
+    {
+        if (facts.Mutant == OperationMutant.DrainEvictsBeforeCopy || record.Standby is not { } standby) return null;
+        if (record.Candidate is { } candidate) return $"{candidate} has no copy of its claim {claim} yet";
+        if (!record.HasCopy) return $"{standby} has no copy of its claim {claim} yet";
+        if (record.LateSince is not null) return $"the copy of its claim {claim} on {standby} is not current";
+        if (facts.Find<Node>("", standby) is { } present && IsOpen(present)) return null;
+
+        // The leader is about to choose another node. If there is none, the owner stops all nodes on purpose.
+        bool awaitsCandidate = facts.List<Node>().Any(node => node.Name != record.Primary && IsOpen(node));
+        return awaitsCandidate ? $"{standby}, the standby of its claim {claim}, takes no pods; uncordon it or wait for another copy" : null;
+    }
+
+    private static bool IsOpen(Node node) => StandbyStorage.CanHold(node) && !node.Spec.Unschedulable && NodeReadiness.IsReady(node);
 
     /// <summary>True if the pods have let go of the volume, and the standby has their last write.</summary>
     public static bool IsDelivered(ReplicaReport? primary, ReplicaReport? standby) =>

@@ -26,6 +26,7 @@ public sealed record StandbyMove(string Namespace, string Claim, string Node) : 
         if (!IsOrdered) return Order(facts, bound);
 
         StandbyRecord? record = bound.Standby;
+        if (record?.Candidate == Node && FindTransferProblem(facts, bound, record) is { } problem) return new Decision.Hindered(problem);
         if (AwaitOrder(facts, bound, HasEnded(record)) is { } waiting) return waiting;
         bool hasArrived = record?.Primary == Node && record.LastFailover == LastFailover;
         if (hasArrived) return new Decision.Done().Say($"{Claim} is on {Node}");
@@ -48,6 +49,13 @@ public sealed record StandbyMove(string Namespace, string Claim, string Node) : 
     private protected override (string Namespace, string Name)? NameClaim() => (Namespace, Claim);
 
     private static bool HasEnded(StandbyRecord? record) => record?.Target is null && !IsBeingPromoted(record);
+
+    private string? FindTransferProblem(Facts facts, BoundClaim bound, StandbyRecord record)
+    {
+        bool isAnswered = facts.RefusalOf(new Question.Replica(bound.Folder, record.Primary)) is null;
+        string? failure = isAnswered ? facts.AskForReplica(bound.Folder, record.Primary).Replica?.CandidateProblem : null;
+        return failure is null ? null : $"{Claim}: the transfer to {Node} fails: {failure}";
+    }
 
     private Decision Order(Facts facts, BoundClaim bound)
     {

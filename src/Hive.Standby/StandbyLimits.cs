@@ -18,8 +18,11 @@ public static class StandbyLimits
     /// <summary>The largest lag of an idle volume. With a heartbeat, it stays below <see cref="LateAfterSeconds"/>.</summary>
     public const int IdleLagSeconds = SnapshotEverySeconds + 1;
 
-    /// <summary>A reboot of the standby should be shorter, because a new standby needs a whole transfer.</summary>
+    /// <summary>After this time, another node gets a whole copy in place of a standby or candidate that has failed.</summary>
     public const int ReplaceAfterSeconds = 60;
+
+    /// <summary>The same for a standby that was cordoned or shut down. It usually returns, and then needs only a difference.</summary>
+    public const int MaintenanceSeconds = 600;
 
     /// <summary>Pods wait at most this time for a silent standby, which could show that their copy went back.</summary>
     public const int WitnessSeconds = 15;

@@ -6,4 +6,6 @@ internal enum StandbyMutant
     None = 0,
     OldCopyGetsNewStamp,
     SchedulerIsNotAsked,
+    StandbyIsRetiredAtOnce,
+    RebootIsNotAwaited,
 }

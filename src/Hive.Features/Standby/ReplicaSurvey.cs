@@ -49,7 +49,7 @@ internal sealed class ReplicaSurvey(IStandbyDrones drones, TimeProvider time)
     private bool IsIdle(ReplicaOrder order)
     {
         StandbyRecord record = order.Record;
-        bool isProtected = record is { IsSettled: true, HasCopy: true, LateSince: null };
+        bool isProtected = record is { IsSettled: true, HasCopy: true, LateSince: null, Candidate: null };
         if (!isProtected || !_known.ContainsKey(record.Primary) || order.Peer is null) return false;
         return record.Nodes.Where(_known.ContainsKey).All(node => _known[node].IsIdle(order));
     }

@@ -97,8 +97,14 @@ internal sealed class StandbyCluster(ObjectStorage storage, StoreSnapshot at)
 
     private ReplicaOrder OrderOf(UsedVolume volume)
     {
-        ReplicaPeer? peer = DroneOf(volume.Record.Standby) is { } drone ? new(drone.Node, drone.HostForDrones, drone.Port) : null;
+        StandbyRecord record = volume.Record;
         long bytes = Math.Max(1, VolumeFit.SizeOf(volume.Volume.Spec.Capacity));
-        return new ReplicaOrder(volume.Folder, volume.Record, bytes, peer) { AdmitsMounts = true };
+        return new ReplicaOrder(volume.Folder, record, bytes, PeerOf(record.Standby))
+        {
+            CandidatePeer = PeerOf(record.Candidate),
+            AdmitsMounts = true,
+        };
     }
+
+    private ReplicaPeer? PeerOf(string? node) => DroneOf(node) is { } drone ? new(drone.Node, drone.HostForDrones, drone.Port) : null;
 }

@@ -67,6 +67,7 @@ internal sealed class StandbyMemory(ObjectStorage storage, ReplicaSurvey survey,
         {
             MayWrite = cluster.HasSession(name) || NodeAbsence.HonouredUntil(node) is not null,
             IsShuttingDown = NodeShutdown.IsShownBy(node),
+            IsCordoned = node.Spec.Unschedulable,
             Suits = cluster.Placement.Suits(node, pods),
             IsOpen = cluster.Placement.IsOpen(node, pods),
             Lack = lacks.GetValueOrDefault(name),

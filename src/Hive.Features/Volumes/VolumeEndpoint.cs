@@ -62,7 +62,7 @@ internal sealed class VolumeEndpoint(IQueen queen, ObjectStorage storage, StoreC
 
     /// <summary>True if the node's folder of this name has the volume's data, or its standby.</summary>
     public static bool Uses(PersistentVolume volume, string folder, string node) => LocalStorage.Needs(volume, folder, node)
-        || (LocalStorage.FolderOf(volume) == folder && StandbyStorage.RecordOf(volume)?.Standby == node);
+        || (LocalStorage.FolderOf(volume) == folder && StandbyStorage.RecordOf(volume)?.SendsTo(node) == true);
 
     private Outcome<DroneAddress> FindDrone(StoreSnapshot at, string node)
     {

@@ -8,6 +8,9 @@ namespace Hive.Objects.Contracts;
 /// <param name="Peer">The standby's drone. Null if there is none, or if it has no session.</param>
 public sealed record ReplicaOrder(string Folder, StandbyRecord Record, long Bytes, ReplicaPeer? Peer = null)
 {
+    /// <summary>The candidate's drone. Null if there is none, or if it has no session.</summary>
+    public ReplicaPeer? CandidatePeer { get; init; }
+
     /// <summary>True if the leader puts each mount into the record. A leader of an earlier release does not.</summary>
     public bool AdmitsMounts { get; init; }
 
@@ -93,6 +96,9 @@ public sealed record ReplicaReport
 
     /// <summary>Why the last transfer has failed.</summary>
     public string? TransferProblem { get; init; }
+
+    /// <summary>Why the last transfer to the candidate has failed.</summary>
+    public string? CandidateProblem { get; init; }
 
     public string? Problem { get; init; }
 

@@ -50,6 +50,7 @@ public static class Epochs
             Epoch = next.Serial,
             Primary = primary,
             Standby = standby,
+            Candidate = null,
             Retired = [.. record.Nodes.Where(node => node != primary && node != standby)],
             Branches = new VolumeHistory(record).With(branch),
             Base = start?.Snapshot,

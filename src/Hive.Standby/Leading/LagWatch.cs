@@ -3,7 +3,7 @@ namespace Hive.Standby;
 /// <summary>The timers of one volume, in seconds of log time. They live in the leader's memory, so most transfers write no entry.</summary>
 public sealed class LagWatch
 {
-    private (long Epoch, string? Standby)? _watched;
+    private StandbyRecord? _watched;
     private (SnapshotPlace? Reached, SnapshotPlace? Protected)? _positions;
 
     /// <summary>The standby has all writes from before this time.</summary>
@@ -27,24 +27,38 @@ public sealed class LagWatch
     /// <summary>When the standby last had room for the pods.</summary>
     internal long RoomAt { get; private set; }
 
+    /// <summary>When the candidate last answered, took transfers, and could take the pods.</summary>
+    internal long CandidateWellAt { get; private set; }
+
     internal void Observe(VolumeStanding volume, VolumeGroup group)
     {
         StandbyRecord record = volume.Record;
-        if (_watched != (record.Epoch, record.Standby))
-        {
-            _watched = (record.Epoch, record.Standby);
-            CountedFrom = ProtectedAt = record.LateSince ?? group.Now;
-            WellAt = HeardAt = RoomAt = group.Now;
-        }
+        RestartForNewRoles(record, group.Now);
         ObservePositions(volume, group);
         if (volume.CurrentPrimaryReport?.LagSeconds is { } lag) CountedFrom = ProtectedAt = group.Now - lag;
         else if (FindAgeOfCopy(volume, group) is { } age) ProtectedAt = Math.Min(ProtectedAt, group.Now - age);
         if (volume.ReportOf(record.Standby) is not null) HeardAt = group.Now;
 
-        bool answers = volume.ReportOf(record.Standby) is { IsBroken: false, HasFolder: false };
-        bool receives = volume.LastPrimaryReport?.TransferProblem is null;
-        if (answers && receives && group.Takes(record.Standby)) WellAt = group.Now;
+        bool IsWell(string? node, string? transferProblem) =>
+            volume.ReportOf(node) is { IsBroken: false, HasFolder: false } && transferProblem is null && group.Takes(node);
+
+        if (IsWell(record.Standby, volume.LastPrimaryReport?.TransferProblem)) WellAt = group.Now;
+        if (IsWell(record.Candidate, volume.LastPrimaryReport?.CandidateProblem)) CandidateWellAt = group.Now;
         if (record.Standby is null || group.NodeOf(record.Standby).Lack is null) RoomAt = group.Now;
+    }
+
+    private void RestartForNewRoles(StandbyRecord record, long now)
+    {
+        StandbyRecord? before = _watched;
+        _watched = record;
+        bool isSameEpoch = before?.Epoch == record.Epoch;
+        if (!isSameEpoch || before!.Candidate != record.Candidate) CandidateWellAt = now;
+        if (isSameEpoch && before!.Standby == record.Standby) return;
+
+        // A candidate takes over the copy's age, because it has all that the former standby had confirmed.
+        bool inheritsCopy = isSameEpoch && record.HasCopy;
+        if (!inheritsCopy) CountedFrom = ProtectedAt = record.LateSince ?? now;
+        WellAt = HeardAt = RoomAt = now;
     }
 
     /// <summary>

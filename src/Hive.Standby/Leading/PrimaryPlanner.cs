@@ -44,6 +44,6 @@ public static class PrimaryPlanner
         ?? RollbackRules.Advance(group)
         ?? FailoverRules.FailOver(group)
         ?? MoveRules.Advance(group)
-        ?? StandbyChoice.Replace(group)
+        ?? StandbyChoice.Advance(group)
         ?? group.TryEach(volume => HistoryRules.Follow(volume, group));
 }

@@ -97,7 +97,7 @@ internal static class ProblemRules
         StandbyRecord record = volume.Record;
         if (!record.IsStarted || record.IsEnded) return null;
 
-        if (IsStandbyLate(volume, group) || DoesWarningStay(volume)) return ExplainLag(volume, group);
+        if (IsStandbyLate(volume, group) || DoesWarningStay(volume)) return ExplainLag(volume, group) + DescribeCandidate(volume);
         if (group.Obstacle is { } obstacle && record.Change is null) return $"it cannot fail over, because {obstacle}";
         if (FindLastingLack(volume, group) is { } lack) return $"its pods would not start on its standby {record.Standby}: {lack}";
         string? troubled = record.Nodes.FirstOrDefault(node => volume.ReportOf(node)?.Problem is not null);
@@ -128,6 +128,13 @@ internal static class ProblemRules
         bool hasWarning = record.Problem is { StopsPods: false };
         bool hasRecovered = record.HasCopy && volume.ReportOf(record.Standby) is not null;
         return hasWarning && !hasRecovered;
+    }
+
+    private static string DescribeCandidate(VolumeStanding volume)
+    {
+        if (volume.Record.Candidate is not { } node) return "";
+        string? failure = volume.LastPrimaryReport?.CandidateProblem;
+        return failure is null ? $"; {node} is getting a copy" : $"; the transfer to {node} fails: {failure}";
     }
 
     private static string ExplainLag(VolumeStanding volume, VolumeGroup group)

@@ -1,8 +1,8 @@
 namespace Hive.Standby;
 
 /// <summary>
-/// Finds the true record after a restore of an older state. Only a standby is promoted, and a primary
-/// stores the name of its standby before it sends. So if neither knows a newer record, no other node took over.
+/// Finds the true record after a restore of an older state. Only a node with snapshots is promoted, and a primary
+/// stores a node's name before it sends. So if none of these nodes knows a newer record, no other node took over.
 /// </summary>
 /// <remarks>
 /// The higher serial wins. The serials of two histories can have one order for a volume, and another one
@@ -13,7 +13,7 @@ public static class RestoreRules
     /// <summary>True if a node has an image of a volume, or still acts on a role that it remembers.</summary>
     public static bool IsHolder(string node, ReplicaReport report)
     {
-        bool isStandby = report.Record?.Standby == node;
+        bool isStandby = report.Record?.SendsTo(node) == true;
         bool isPrimary = report.Record is { IsEnded: false } record && record.Primary == node;
         return report.HasImage || isStandby || isPrimary;
     }

@@ -9,7 +9,10 @@ public sealed record NodeStanding(string Name)
     /// <summary>True if its fenced pods are certainly dead, and may be replaced.</summary>
     public bool IsFenced { get; init; }
 
+    /// <summary>True from the start of its shutdown until its drone is back.</summary>
     public bool IsShuttingDown { get; init; }
+
+    public bool IsCordoned { get; init; }
 
     /// <summary>True if it can hold such volumes, and the selectors of the group's pods allow it.</summary>
     public bool Suits { get; init; }
@@ -180,6 +183,8 @@ public sealed record VolumeGroup(IReadOnlyList<VolumeStanding> Volumes, IReadOnl
             return isCommon ? first : null;
         }
     }
+
+    public string? Candidate => Volumes.Select(volume => volume.Record.Candidate).FirstOrDefault(node => node is not null);
 
     public string? Target => Volumes.Select(volume => volume.Record.Target).FirstOrDefault(node => node is not null);
 

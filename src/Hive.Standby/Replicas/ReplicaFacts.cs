@@ -38,6 +38,9 @@ public sealed record ReplicaFacts
     /// <summary>The last snapshot that the standby has confirmed to this process.</summary>
     public SnapshotId? Delivered { get; init; }
 
+    /// <summary>The snapshots that work beside the rounds reads, and the last one that the candidate has confirmed.</summary>
+    public IReadOnlyList<SnapshotId> InUse { get; init; } = [];
+
     /// <summary>A snapshot of the standby whose writes this primary lacks.</summary>
     public SnapshotId? Ahead { get; init; }
 

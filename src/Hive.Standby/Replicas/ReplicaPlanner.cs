@@ -42,7 +42,7 @@ public sealed class ReplicaPlanner(string node, StandbyRecord record)
         // An undo point of an earlier epoch must not become the node's newest snapshot, which a failover would take.
         bool isEarlier = record.Origin <= snapshot.Epoch && snapshot.Epoch < record.Epoch;
         bool isWanted = snapshot.Epoch == record.Epoch || (isEarlier && present.Snapshots.Any(one => one.Epoch == record.Epoch));
-        if (record.Standby != node || !isWanted) return $"{node} is not the standby of this epoch";
+        if (!record.SendsTo(node) || !isWanted) return $"{node} is not the standby of this epoch";
         if (_history.IsStray(node, snapshot, label)) return $"{node} does not know the branch of the snapshot {snapshot}";
 
         // The numbers of two branches would mix.
@@ -131,7 +131,7 @@ public sealed class ReplicaPlanner(string node, StandbyRecord record)
     private bool IsImageSurplus(ReplicaFacts state)
     {
         if (IsPrimary) return record.IsEnded && (state.HasFolder || state.Copies.Count == 0);
-        bool isReplaced = record.Standby != node && record is { HasCopy: true, LateSince: null, Setback: null };
+        bool isReplaced = !record.SendsTo(node) && record is { HasCopy: true, LateSince: null, Setback: null };
         return record.IsEnded || (isReplaced && !state.IsCopyInDoubt);
     }
 

@@ -72,7 +72,11 @@ public static class SnapshotRetention
 
     private static bool IsNeeded(SnapshotId snapshot, StandbyRecord record, ReplicaFacts state)
     {
-        if (snapshot == state.Delivered || snapshot == record.Change?.Snapshot) return true;
+        if (snapshot == state.Delivered || snapshot == record.Change?.Snapshot || state.InUse.Contains(snapshot)) return true;
+
+        // After a restart of the primary's drone, only the record knows from where an absent standby catches up.
+        bool awaitsStandby = record.LateSince is not null && state.LinkedEpoch == record.Epoch;
+        if (awaitsStandby && state.Delivered is null && snapshot == record.Protected?.Snapshot) return true;
         if (IsStandbyWithPartners(record, state) && MayBePromoted(snapshot, state)) return true;
         if (state.Copies.Any(copy => copy.SameAs == snapshot)) return true;
 

@@ -9,6 +9,7 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
 {
     private volatile ReplicaReport? _report;
     private volatile ReplicaSender? _sender;
+    private volatile CandidateFeed? _feed;
 
     /// <summary>The first failure of the running round, and that of the last finished round.</summary>
     private string? _failure, _problem;
@@ -37,7 +38,8 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
             if (report?.Record is not { } record) return report;
             if (record.Primary == site.Node) report = report with { Mount = mount };
             bool isWell = report is { IsBroken: false, Problem: null };
-            if (sender?.Serves(record) != true) return report with { IsIdle = isWell && IsPassive(record, report) };
+            if (_feed is { } feed && feed.Serves(record)) report = report with { CandidateProblem = feed.Sender.Problem };
+            if (sender?.Serves(record, record.Standby) != true) return report with { IsIdle = isWell && IsPassive(record, report) };
 
             bool isIdle = isWell && !AwaitsLeader && sender.IsIdleAt(report.Current);
 
@@ -60,7 +62,10 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
     /// <summary>The label of the snapshots that this round takes.</summary>
     public long? Label => Order.AdmitsMounts ? Order.Record.Branches[^1].Id : null;
 
-    public ReplicaSender Sender => _sender ??= new ReplicaSender(Order.Record, store, site);
+    public ReplicaSender Sender => _sender ??= new ReplicaSender(Order.Record, Order.Record.Standby, store, site);
+
+    /// <summary>Null unless the record has a candidate.</summary>
+    public CandidateFeed? Feed => Order.Record.Candidate is null ? null : _feed ??= new CandidateFeed(Order.Record, store, site);
 
     private ReplicaPlanner Planner => new(site.Node, Order.Record);
 
@@ -72,13 +77,14 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
     private bool IsOrderStored => Order.Record.Serial == store.Order?.Record.Serial;
 
     /// <summary>Stores the order, and takes the node's role.</summary>
-    public Task BeginRoundAsync(ReplicaOrder order, CancellationToken cancellation)
+    public async Task BeginRoundAsync(ReplicaOrder order, CancellationToken cancellation)
     {
+        await EndOutdatedFeedAsync(order);
         Order = order;
         _failure = null;
         Mount.RenewIfEnded(order.Record);
-        if (_sender?.Serves(order.Record) == false) _sender = null;
-        return ReportFailureAsync(TakeRoleAsync(cancellation), cancellation);
+        if (_sender?.Serves(order.Record, order.Record.Standby) == false) _sender = null;
+        await ReportFailureAsync(TakeRoleAsync(cancellation), cancellation);
     }
 
     /// <summary>Frees room, and puts the round's failure into the report.</summary>
@@ -117,7 +123,8 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
         return state with
         {
             Delivered = _sender?.Delivered,
-            Ahead = _sender?.Ahead,
+            InUse = [.. _feed?.InUse ?? []],
+            Ahead = _sender?.Ahead ?? _feed?.Sender.Ahead,
             AwaitsLeader = AwaitsLeader,
             IsCopyInDoubt = Order.IsCopyInDoubt || Order.IsRemembered,
         };
@@ -161,9 +168,26 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
     /// <summary>Deletes all that the node has of the volume.</summary>
     public async Task RemoveAsync()
     {
+        await StopSideWorkAsync();
         await store.RemoveAsync();
         _report = null;
         _sender = null;
+        _feed = null;
+    }
+
+    /// <summary>Ends the work that reads the image beside the rounds. The next round begins it again.</summary>
+    public Task StopSideWorkAsync() => _feed?.StopAsync() ?? Task.CompletedTask;
+
+    private async Task EndOutdatedFeedAsync(ReplicaOrder next)
+    {
+        if (_feed is not { } feed) return;
+        bool isStillCandidate = feed.Serves(next.Record);
+        if (!isStillCandidate || next.CandidatePeer != Order.CandidatePeer) await feed.StopAsync();
+        if (isStillCandidate) return;
+
+        // The sender knows which snapshot the new standby has, so the primary keeps that one.
+        if (feed.Sender.Serves(next.Record, next.Record.Standby)) _sender = feed.Sender;
+        _feed = null;
     }
 
     /// <summary>True for a standby that has a copy, and for a node that only remembers the volume.</summary>
@@ -174,7 +198,7 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
 
         // A deposed leader may have sent this record. The present one must learn that a pod runs without the role.
         if (report.IsHeld) return false;
-        return record.Standby == site.Node ? report.Snapshots.Count > 0 : !report.HasImage;
+        return record.SendsTo(site.Node) ? report.Snapshots.Count > 0 : !report.HasImage;
     }
 
     private async Task TakeRoleAsync(CancellationToken cancellation)
@@ -187,6 +211,7 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
             ReplicaFacts state = await ObserveAsync(cancellation);
             if (Planner.NextForRole(state) is not { } step) return;
             site.Log.ReplicaChanges(Order.Folder, step);
+            await StopSideWorkAsync();
             await store.CarryAsync(step, cancellation);
         }
     }
@@ -201,6 +226,7 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
 
             bool isForRoom = step != Planner.NextCleanup(state);
             if (isForRoom || step is not ReplicaStep.DropSnapshot) site.Log.ReplicaChanges(Order.Folder, step);
+            if (step is ReplicaStep.RemoveImage) await StopSideWorkAsync();
             await store.CarryAsync(step, cancellation);
             if (isForRoom) await store.ReclaimAsync(cancellation);
         }
@@ -247,6 +273,7 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
         bool isWritable = await store.IsWritableAsync(cancellation);
         if (isWritable) return;
         Mount.Renew();
+        await StopSideWorkAsync();
         await store.RemountAsync(site.IsHeld(store.Folder), cancellation);
     }
 }

@@ -106,16 +106,28 @@ internal sealed class ReplicaRound(IReadOnlyList<(Replica Replica, ReplicaOrder 
 
     private async Task DeliverAsync(long asOf, CancellationToken cancellation)
     {
+        await FeedCandidateAsync();
         bool isProtected = IsWholeGroup([.. _sending.Select(one => one.Replica)]);
         foreach ((Replica replica, ReplicaReport own) in _sending)
         {
             isProtected &= await replica.TryDeliverAsync(own, cancellation);
         }
         if (!isProtected) return;
+        await Task.WhenAll(_sending.Select(one => one.Replica.Feed?.KeepPaceAsync(cancellation) ?? Task.CompletedTask));
         foreach ((Replica replica, _) in _sending) replica.Sender.NoteProtected(asOf);
         foreach ((Replica replica, ReplicaReport own) in _sending)
         {
             await replica.Sender.SendUndoPointsAsync(replica.Order, own, _marked, cancellation);
+        }
+    }
+
+    /// <summary>The transfers of partners begin together, so that the candidate gets snapshots of one moment.</summary>
+    private async Task FeedCandidateAsync()
+    {
+        if (_sending.Any(one => one.Replica.Feed?.IsSending == true)) return;
+        foreach ((Replica replica, ReplicaReport own) in _sending)
+        {
+            if (replica.Feed is { } feed) await feed.BeginAsync(replica.Order, own);
         }
     }
 

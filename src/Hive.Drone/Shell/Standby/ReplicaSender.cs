@@ -4,8 +4,8 @@ using Hive.Standby;
 
 namespace Hive.Drone.Shell;
 
-/// <summary>Brings the snapshots of one epoch to one standby, and knows how far that is behind.</summary>
-internal sealed class ReplicaSender(StandbyRecord first, IReplicaStore store, ReplicaSite site)
+/// <summary>Brings the snapshots of one epoch to one node, and knows how far that is behind.</summary>
+internal sealed class ReplicaSender(StandbyRecord first, string? node, IReplicaStore store, ReplicaSite site)
 {
     private const long Never = long.MinValue;
     private const int UndoPointAttempts = 3;
@@ -19,6 +19,9 @@ internal sealed class ReplicaSender(StandbyRecord first, IReplicaStore store, Re
 
     public SnapshotId? Delivered { get; private set; }
 
+    /// <summary>The snapshots that the running transfer may read.</summary>
+    public IReadOnlyList<SnapshotId> InTransfer { get; private set; } = [];
+
     /// <summary>The last snapshot that the standby has confirmed together with those of all partners.</summary>
     public SnapshotId? Protected { get; private set; }
 
@@ -31,8 +34,8 @@ internal sealed class ReplicaSender(StandbyRecord first, IReplicaStore store, Re
         ? (long)site.Clock.GetElapsedTime(at).TotalSeconds
         : null;
 
-    public bool Serves(StandbyRecord record) =>
-        record.Epoch == first.Epoch && record.Standby == first.Standby && record.Partners.SequenceEqual(first.Partners);
+    public bool Serves(StandbyRecord record, string? receiver) =>
+        record.Epoch == first.Epoch && receiver == node && record.Partners.SequenceEqual(first.Partners);
 
     /// <summary>True if the standby has had this snapshot for some time, and a recent round has found no write.</summary>
     public bool IsIdleAt(SnapshotId? current)
@@ -42,18 +45,20 @@ internal sealed class ReplicaSender(StandbyRecord first, IReplicaStore store, Re
         return quietSeconds > StandbyLimits.IdleAfterSeconds && LagSeconds <= StandbyLimits.IdleLagSeconds;
     }
 
-    /// <summary>Brings the newest snapshot of the epoch to the standby. Makes no call if that has it already.</summary>
+    /// <summary>Brings the newest snapshot of the epoch to the node. Makes no call if the standby has it already.</summary>
     public async Task<bool> TryDeliverAsync(ReplicaOrder order, ReplicaReport own, CancellationToken cancellation)
     {
-        Invariant.Check(Serves(order.Record));
+        bool isStandby = node == order.Record.Standby;
+        Invariant.Check(Serves(order.Record, isStandby ? node : order.Record.Candidate));
         SnapshotId snapshot = own.Snapshots.Last(one => one.Epoch == first.Epoch);
-        if (snapshot == Delivered && order.Record.HasCopy)
+        if (snapshot == Delivered && isStandby && order.Record.HasCopy)
         {
             Problem = null;
             return true;
         }
         long began = site.Clock.GetTimestamp();
-        if (order.Peer is not { } peer || began < _notBefore) return false;
+        ReplicaPeer? peer = isStandby ? order.Peer : order.CandidatePeer;
+        if (peer is null || began < _notBefore) return false;
 
         Problem = await TrySendAsync(peer, order.Folder, snapshot, own, cancellation);
         if (Problem is not null)
@@ -113,6 +118,7 @@ internal sealed class ReplicaSender(StandbyRecord first, IReplicaStore store, Re
     private async Task<string?> TrySendAsync(
         ReplicaPeer peer, string folder, SnapshotId snapshot, ReplicaReport own, CancellationToken cancellation)
     {
+        InTransfer = own.Snapshots;
         try
         {
             IReadOnlyList<SnapshotId> theirs = await site.Peers.ListAsync(peer, folder, cancellation);
@@ -120,6 +126,7 @@ internal sealed class ReplicaSender(StandbyRecord first, IReplicaStore store, Re
             if (Ahead is { } ahead) return $"it has a snapshot of {ahead.Taken} whose writes {site.Node} lacks";
             if (theirs.Contains(snapshot)) return null;
             SnapshotId? parent = _sendsWhole ? null : ReplicaPlanner.CommonParent(own.Snapshots, theirs);
+            InTransfer = [snapshot, parent ?? snapshot];
             Task WriteAsync(Stream stream) => store.SendAsync(snapshot, parent, stream, cancellation);
             await site.Peers.SendAsync(peer, folder, snapshot, own.LabelOf(snapshot), WriteAsync, cancellation);
             _sendsWhole = false;
@@ -130,6 +137,10 @@ internal sealed class ReplicaSender(StandbyRecord first, IReplicaStore store, Re
             // If btrfs cannot apply a difference twice in a row, it may never succeed.
             _sendsWhole = IsOfBtrfs(failure.Message) && IsOfBtrfs(Problem) && !MessageParts.SaysDiskIsFull(failure.Message);
             return failure.Message;
+        }
+        finally
+        {
+            InTransfer = [];
         }
     }
 

@@ -47,6 +47,19 @@ internal sealed class ReplicaWorker(string name, ReplicaSite site, IReplicaStore
     public async Task RunAsync(CancellationToken cancellation)
     {
         await Task.Yield();
+        try
+        {
+            await RunRoundsAsync(cancellation);
+        }
+        finally
+        {
+            _turns.InterruptReceiving();
+            await _turns.TryRunAsync(_ => Replica.StopSideWorkAsync(), isReceiving: false, CancellationToken.None);
+        }
+    }
+
+    private async Task RunRoundsAsync(CancellationToken cancellation)
+    {
         while (true)
         {
             long began = site.Clock.GetTimestamp();
@@ -94,7 +107,6 @@ internal sealed class ReplicaWorker(string name, ReplicaSite site, IReplicaStore
         return _turns.TryRunAsync(_ => Replica.RemoveAsync(), isReceiving: false, CancellationToken.None);
     }
 
-    /// <summary>The size and the standby's address may change without a new record.</summary>
     /// <summary>
     /// A former standby removes its image only after several orders in a row have vouched for the new copy.
     /// A single order may be late, and one from before the end of a pod is old when the node can follow it.
@@ -108,6 +120,7 @@ internal sealed class ReplicaWorker(string name, ReplicaSite site, IReplicaStore
         return isRetired && _vouchingOrders < Needed ? offered with { IsCopyInDoubt = true } : offered;
     }
 
+    /// <summary>The size and the addresses may change without a new record.</summary>
     private static ReplicaOrder? Newer(ReplicaOrder offered, ReplicaOrder? known)
     {
         if (ReplicaPlanner.Supersedes(offered.Record, known?.Record)) return offered;
@@ -163,8 +176,11 @@ internal sealed class ReplicaWorker(string name, ReplicaSite site, IReplicaStore
     {
         bool isNewEpoch = order.Record.Epoch != known.Record.Epoch;
         bool isSending = known.Peer is not null && Replica.Report is { IsServing: true };
-        if (isNewEpoch || (isSending && order.Peer != known.Peer)) _turns.Interrupt();
-        if (order.Record.Standby != site.Node) _turns.InterruptReceiving();
+
+        // A transfer to the standby may hang, and the candidate's first one begins with a round.
+        bool hasNewCandidate = order.CandidatePeer is not null && order.CandidatePeer != known.CandidatePeer;
+        if (isNewEpoch || (isSending && (order.Peer != known.Peer || hasNewCandidate))) _turns.Interrupt();
+        if (!order.Record.SendsTo(site.Node)) _turns.InterruptReceiving();
     }
 
     private bool DoPodsWait()

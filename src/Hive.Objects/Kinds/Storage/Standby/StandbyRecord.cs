@@ -21,7 +21,10 @@ public sealed record StandbyRecord
 
     public string? Standby { get; init; }
 
-    /// <summary>Former primaries and standbys that may still have a copy.</summary>
+    /// <summary>The next standby. The primary sends to both nodes until one of them is current. Earlier releases drop it.</summary>
+    public string? Candidate { get; init; }
+
+    /// <summary>Former primaries, standbys and candidates that may still have a copy.</summary>
     public required IReadOnlyList<string> Retired { get; init; }
 
     /// <summary>
@@ -105,7 +108,7 @@ public sealed record StandbyRecord
     public StandbyProblem? Problem { get; init; }
 
     [JsonIgnore]
-    public IEnumerable<string> Nodes => Retired.Prepend(Standby).Prepend(Primary).OfType<string>();
+    public IEnumerable<string> Nodes => Retired.Prepend(Candidate).Prepend(Standby).Prepend(Primary).OfType<string>();
 
     /// <summary>True if pods may start on the primary.</summary>
     [JsonIgnore]
@@ -132,6 +135,9 @@ public sealed record StandbyRecord
         Invariant.Check(!IsUnconfirmed);
         return this with { Serial = Serial + 1 };
     }
+
+    /// <summary>True if the primary sends its snapshots to this node.</summary>
+    public bool SendsTo(string node) => node == Standby || node == Candidate;
 
     /// <summary>True if the leader has compared this mount of the writable copy with the volume's history.</summary>
     public bool Admits(long mount) => Setback is null && Branches is [.., var last] && last.Id == mount;
