@@ -63,5 +63,6 @@ public static class StandbyLimits
     public static long ExtentBytes(long volumeBytes) => OverwriteFactor * Math.Min(volumeBytes, 1L << 50);
 
     /// <summary>Room for the application's extents, for old snapshots, for the snapshot in transfer, and for btrfs itself.</summary>
-    public static long ImageBytes(long volumeBytes) => (2 * ExtentBytes(volumeBytes)) + (512L << 20);
+    /// <param name="keptCopies">In time, each of them may share nothing with the present files.</param>
+    public static long ImageBytes(long volumeBytes, int keptCopies) => ((2 + keptCopies) * ExtentBytes(volumeBytes)) + (512L << 20);
 }

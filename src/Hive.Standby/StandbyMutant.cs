@@ -8,4 +8,5 @@ internal enum StandbyMutant
     SchedulerIsNotAsked,
     StandbyIsRetiredAtOnce,
     RebootIsNotAwaited,
+    KeptFilesAreCopiedOut,
 }

@@ -129,6 +129,7 @@ internal sealed class VolumeEndpoints(
             ["freeBytes"] = folders.FreeBytes,
             ["pod"] = holders.OfFolder(folder),
         };
+        if (standby.FindKeeper(name) is not null) description["roomForCopy"] = ClaimSnapshots.SpareBytes(options.DataDirectory);
         return WithReplica(description, name);
     }
 

@@ -16,6 +16,9 @@ public sealed record FolderFacts(string Name, bool Exists, bool IsEmpty, long By
     /// <summary>The size of that volume.</summary>
     public long? SizeBytes { get; init; }
 
+    /// <summary>Set for kept files that are still in an image. A pod needs a copy of them, which may take this many bytes.</summary>
+    public long? RoomForCopy { get; init; }
+
     [JsonIgnore]
     public bool IsImage => Replica is { HasImage: true, HasFolder: false };
 

@@ -20,8 +20,11 @@ public sealed record ReplicaFacts
 
     public IReadOnlyList<WritableCopy> Copies { get; init; } = [];
 
-    /// <summary>The epochs whose writable copies have become folders.</summary>
+    /// <summary>The epochs whose writable copies have become kept files.</summary>
     public IReadOnlyList<long> KeptEpochs { get; init; } = [];
+
+    /// <summary>The names of the kept files that are still in the image.</summary>
+    public IReadOnlyList<string> KeptInImage { get; init; } = [];
 
     /// <summary>The whole and durable snapshots. The oldest comes first.</summary>
     public IReadOnlyList<SnapshotId> Snapshots { get; init; } = [];

@@ -5,6 +5,8 @@ public sealed class ReplicaPlanner(string node, StandbyRecord record)
 {
     private readonly VolumeHistory _history = new(record);
 
+    internal StandbyMutant Mutant { get; init; }
+
     private bool IsPrimary => record.Primary == node;
 
     /// <summary>True if a drone replaces its record. An order may be late, or come from a restored state.</summary>
@@ -83,7 +85,6 @@ public sealed class ReplicaPlanner(string node, StandbyRecord record)
         bool isFree = former is not null && former.Epoch != state.LinkedEpoch;
         if (isFree && isSaved) return new ReplicaStep.DropCopy(former!.Epoch);
 
-        // This comes before a step that needs room, and may fail for a long time.
         SnapshotId[] strays = [.. state.Snapshots.Where(snapshot => _history.IsStray(node, snapshot, state.LabelOf(snapshot)))];
         if (SnapshotRetention.FindSurplus(record, state, strays) is { } surplus) return new ReplicaStep.DropSnapshot(surplus);
         if (former is not null) return isFree ? new ReplicaStep.KeepCopy(former.Epoch) : null;
@@ -92,7 +93,12 @@ public sealed class ReplicaPlanner(string node, StandbyRecord record)
         SnapshotId? replaced = state.Snapshots.LastOrDefault(snapshot => snapshot.Epoch < record.Origin);
         if (replaced is not null) return new ReplicaStep.KeepSnapshot(replaced);
         if (strays.Length > 0 && !record.IsEnded) return NextForFork(state, strays);
-        return IsImageSurplus(state) ? new ReplicaStep.RemoveImage() : null;
+
+        // Only the end of the image makes kept files cost their whole size.
+        bool isSurplus = IsImageSurplus(state);
+        bool copiesOut = isSurplus || Mutant == StandbyMutant.KeptFilesAreCopiedOut;
+        if (copiesOut && state.KeptInImage is [var kept, ..]) return new ReplicaStep.CopyOut(kept);
+        return isSurplus ? new ReplicaStep.RemoveImage() : null;
     }
 
     public ReplicaReport Report(ReplicaFacts state)

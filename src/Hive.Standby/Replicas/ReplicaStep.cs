@@ -20,8 +20,11 @@ public abstract record ReplicaStep
 
     public sealed record Unlink : ReplicaStep;
 
-    /// <summary>Saves a writable copy as a folder with a name of its own, and then deletes it.</summary>
+    /// <summary>Turns a writable copy into kept files. These stay in the image, and have a folder's name of their own.</summary>
     public sealed record KeepCopy(long Epoch) : ReplicaStep;
+
+    /// <summary>Moves kept files out of the image, into a plain folder.</summary>
+    public sealed record CopyOut(string Folder) : ReplicaStep;
 
     public sealed record DropCopy(long Epoch) : ReplicaStep;
 
@@ -29,9 +32,9 @@ public abstract record ReplicaStep
 
     public sealed record RemoveImage : ReplicaStep;
 
-    /// <summary>Saves a snapshot as a folder, unless its epoch has one already, and then deletes it.</summary>
+    /// <summary>Turns a snapshot into kept files. If its epoch has some already, it is deleted.</summary>
     public sealed record KeepSnapshot(SnapshotId Snapshot) : ReplicaStep;
 
-    /// <summary>Saves the last snapshot of a fork as a folder with a name of its own, and then deletes it.</summary>
+    /// <summary>Turns the last snapshot of a fork into kept files of its own.</summary>
     public sealed record KeepFork(SnapshotId Snapshot) : ReplicaStep;
 }

@@ -45,6 +45,7 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
             OperationLimits.Patience, $"the claim {newName} is not bound yet; "
                 + $"{ShellCommand.Cite($"hive describe pvc {newName} -n {space}")} says why");
         await WarnOfSilentNodeAsync(volume, reporter);
+        await WarnOfMissingRoomAsync(volume, claim, reporter);
         return claim;
     }
 
@@ -61,23 +62,27 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
         {
             throw new VolumeFailure($"{lack}. If its disk is mounted, only a backup has these files. Nothing was changed");
         }
-        reporter.Say($"{lack} yet. Waiting, because it may still be copying these files");
+        reporter.Say($"{lack} yet. Waiting, because its drone may still be starting");
         await _objects.UntilAsync(async () => !await IsKnownToLackAsync(folder, reporter), OperationLimits.Patience,
             $"{lack}. Repeat this command if `hive why` still offers these files. Nothing was changed");
     }
 
-    private async Task<bool> IsKnownToLackAsync(NodeFolder folder, IReporter reporter)
+    private async Task<bool> IsKnownToLackAsync(NodeFolder folder, IReporter reporter) =>
+        await TryDescribeAsync(folder, reporter) is { Exists: false };
+
+    /// <summary>Returns null if the node does not answer.</summary>
+    private async Task<FolderFacts?> TryDescribeAsync(NodeFolder folder, IReporter reporter)
     {
         try
         {
             Node? node = await _objects.FindAsync<Node>("", folder.Node);
-            if (node is null || NodeReadiness.IsSilent(node)) return false;
-            return !(await folder.DescribeAsync(cancellation)).Exists;
+            if (node is null || NodeReadiness.IsSilent(node)) return null;
+            return await folder.DescribeAsync(cancellation);
         }
         catch (VolumeFailure failure)
         {
             reporter.Warn($"cannot check that {folder.Node} has the files: {failure.Message}. See `hive volume list`");
-            return false;
+            return null;
         }
     }
 
@@ -87,6 +92,18 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
         ApiAnswer answer = await client.GetAsync(VolumeObjects.PathOf<Node>("", holder), cancellation);
         bool isSilent = answer.Ok && NodeReadiness.IsSilent(VolumeObjects.Read<Node>(answer.Body));
         if (isSilent) reporter.Warn($"the data is on {holder}, which does not answer. Pods of the claim may have to wait for that node");
+    }
+
+    /// <summary>The files stay in the image until a pod needs them. A move reads them there.</summary>
+    private async Task WarnOfMissingRoomAsync(PersistentVolume volume, PersistentVolumeClaim claim, IReporter reporter)
+    {
+        var folder = NodeFolder.Of(client, volume);
+        if (!StandbyStorage.IsKeptFolder(folder.Name)) return;
+        if (await TryDescribeAsync(folder, reporter) is not { RoomForCopy: { } room } kept || kept.Bytes <= room) return;
+
+        string move = ShellCommand.Cite($"hive volume move {claim.Name} -n {claim.Namespace} --to NODE");
+        reporter.Warn($"a pod needs a copy of these {kept.Bytes >> 20} MiB, and {folder.Node} has room for {room >> 20} MiB. "
+            + $"Free some room there, or run {move}");
     }
 
     /// <summary>Reserves the former volume of a deleted claim for the next claim of that name.</summary>

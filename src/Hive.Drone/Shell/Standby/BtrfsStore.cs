@@ -46,7 +46,7 @@ internal sealed class BtrfsStore : IReplicaStore
 
     public long ChargedBytes => IsLinked ? _quota?.ChargedBytes ?? 0 : 0;
 
-    private long ImageBytes => StandbyLimits.ImageBytes(Order!.Bytes);
+    private long ImageBytes => StandbyLimits.ImageBytes(Order!.Bytes, Disk.Kept.Names.Length);
 
     private string LinkedCopy => ReplicaDisk.CopyName(Disk.LinkedEpoch ?? throw new VolumeException("it has no writable copy here"));
 
@@ -63,6 +63,7 @@ internal sealed class BtrfsStore : IReplicaStore
         if (!Image.Exists) return;
         if (!Image.IsMounted) await Image.MountAsync(cancellation);
         if (!_isSwept) await Disk.SweepAsync(withScratch: true, cancellation);
+        if (!_isSwept) await Disk.Kept.RepairAsync(cancellation);
         _isSwept = true;
         await Image.GrowAsync(ImageBytes, cancellation);
     }
@@ -162,13 +163,24 @@ internal sealed class BtrfsStore : IReplicaStore
         await Image.ProbeAsync(cancellation);
     }
 
-    public Task RemoveAsync() => LongWork.RunAsync(() =>
+    public async Task RemoveAsync()
     {
-        Disk.Unlink();
-        Image.Unmount();
-        FileTree.Delete(_home);
-        Order = null;
-    });
+        // Kept files are deleted volumes of their own, which may outlive this one.
+        foreach (string kept in Disk.Kept.Names) await Disk.Kept.CopyOutAsync(kept, CancellationToken.None);
+        await LongWork.RunAsync(() =>
+        {
+            Disk.Unlink();
+            Image.Unmount();
+            FileTree.Delete(_home);
+            Order = null;
+        });
+    }
+
+    public bool KeepsInImage(string folder) => Disk.Kept.IsLinked(folder);
+
+    public Task CopyOutAsync(string folder, CancellationToken cancellation) => Disk.Kept.CopyOutAsync(folder, cancellation);
+
+    public Task DeleteKeptAsync(string folder) => Disk.Kept.DeleteAsync(folder);
 
     /// <summary>The pods of this node come before the copy of another node's volume.</summary>
     private void DemandRoom()

@@ -75,6 +75,15 @@ internal interface IReplicaStore
     /// <summary>After a failed write, only a new mount shows what the disk really has.</summary>
     Task RemountAsync(bool isHeld, CancellationToken cancellation);
 
-    /// <summary>Deletes the image and the order.</summary>
+    /// <summary>Deletes the image and the order. Kept files become plain folders first.</summary>
     Task RemoveAsync();
+
+    /// <inheritdoc cref="KeptSubvolumes.IsLinked"/>
+    bool KeepsInImage(string folder);
+
+    /// <inheritdoc cref="KeptSubvolumes.CopyOutAsync"/>
+    Task CopyOutAsync(string folder, CancellationToken cancellation);
+
+    /// <inheritdoc cref="KeptSubvolumes.DeleteAsync"/>
+    Task DeleteKeptAsync(string folder);
 }

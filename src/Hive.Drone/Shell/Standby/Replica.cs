@@ -67,7 +67,7 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
     /// <summary>Null unless the record has a candidate.</summary>
     public CandidateFeed? Feed => Order.Record.Candidate is null ? null : _feed ??= new CandidateFeed(Order.Record, store, site);
 
-    private ReplicaPlanner Planner => new(site.Node, Order.Record);
+    private ReplicaPlanner Planner => new(site.Node, Order.Record) { Mutant = site.Mutant };
 
     /// <summary>After a boot, the copy may have gone back, or another node may have taken over. A snapshot would stamp it as new.</summary>
     private bool AwaitsLeader => Order.IsRemembered || (Order.AdmitsMounts && !Order.Record.Admits(Mount.Id));

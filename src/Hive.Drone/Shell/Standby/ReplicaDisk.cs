@@ -18,6 +18,8 @@ internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders fo
     /// <summary>The path that pods use. On the primary it is a link into the image.</summary>
     public string Folder { get; } = folders.FolderOf(name);
 
+    public KeptSubvolumes Kept { get; } = new(name, image, folders);
+
     public bool HasPlainFolder => LinkedEpoch is null && Directory.Exists(Folder);
 
     public long? LinkedEpoch => new FileInfo(Folder).LinkTarget?.Split('/') is [.., var copy, var last] && last == name
@@ -51,6 +53,7 @@ internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders fo
             LinkedEpoch = LinkedEpoch,
             Copies = Copies(),
             KeptEpochs = FindKeptEpochs(),
+            KeptInImage = Kept.Names,
             Snapshots = snapshots,
             Labels = ReadLabels(snapshots),
         };
@@ -59,13 +62,14 @@ internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders fo
     public Task CarryAsync(ReplicaStep step, CancellationToken cancellation) => step switch
     {
         ReplicaStep.Import import => folders.ExclusivelyAsync(name, () => ImportAsync(import.Epoch, cancellation)),
-        ReplicaStep.Export export => folders.ExclusivelyAsync(name, () => ExportAsync(CopyName(export.Epoch), Folder, cancellation)),
+        ReplicaStep.Export export => folders.ExclusivelyAsync(name, () => ExportAsync(export.Epoch, cancellation)),
         ReplicaStep.Promote promote => image.SnapshotAsync($"{promote.Snapshot}", CopyName(promote.Epoch), isWritable: true, cancellation),
         ReplicaStep.Link link => LongWork.RunAsync(() => CreateLink(Folder, link.Epoch)),
         ReplicaStep.Unlink => LongWork.RunAsync(Unlink),
         ReplicaStep.KeepCopy keep => KeepAsync(CopyName(keep.Epoch), StandbyStorage.KeptFolder(name, keep.Epoch), cancellation),
         ReplicaStep.KeepSnapshot keep => KeepAsync($"{keep.Snapshot}", StandbyStorage.KeptFolder(name, keep.Snapshot.Epoch), cancellation),
         ReplicaStep.KeepFork keep => KeepAsync($"{keep.Snapshot}", StandbyStorage.KeptFolder(name, keep.Snapshot), cancellation),
+        ReplicaStep.CopyOut copy => Kept.CopyOutAsync(copy.Folder, cancellation),
         ReplicaStep.DropCopy drop => DropAsync(CopyName(drop.Epoch), cancellation),
         ReplicaStep.DropSnapshot drop => DropAsync($"{drop.Snapshot}", cancellation),
         ReplicaStep.RemoveImage => LongWork.RunAsync(image.Remove),
@@ -123,13 +127,6 @@ internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders fo
 
     private static long? EpochOf(string entry) => entry.StartsWith(Live, StringComparison.Ordinal) ? NumberOf(entry[Live.Length..]) : null;
 
-    private static async Task CopyAsync(string from, string to, CancellationToken cancellation)
-    {
-        string[] arguments = ["--archive", "--no-target-directory", from + "/.", to];
-        await BtrfsPrograms.RunAsync("cp", arguments, BtrfsPrograms.LongDeadline, cancellation);
-        await LongWork.RunAsync(() => BtrfsCalls.SyncFileSystem(to));
-    }
-
     /// <summary>The files are in a folder with the volume's name, by which <see cref="ClaimHolders"/> knows their mounts.</summary>
     public string FilesOf(string subvolume) => Path.Combine(image.PathOf(subvolume), name);
 
@@ -169,24 +166,18 @@ internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders fo
         return labels;
     }
 
-    private void CreateLink(string path, long epoch)
-    {
-        string parent = Path.GetDirectoryName(path)!;
-        WholeFiles.CreateFolder(parent);
-        File.CreateSymbolicLink(path, FilesOf(CopyName(epoch)));
-        HostCalls.SyncDirectory(parent);
-    }
+    private void CreateLink(string path, long epoch) => ImageCopies.Link(path, FilesOf(CopyName(epoch)));
 
     private async Task ImportAsync(long epoch, CancellationToken cancellation)
     {
         if (Mounts.Below(Folder) is [var mount, ..]) throw new VolumeException($"something is mounted at {mount}");
         await SweepAsync(withScratch: true, cancellation);
         await image.DeleteAsync(CopyName(epoch), cancellation);
-        DemandRoomFor(Folder, folders.FreeBytes);
+        ImageCopies.DemandRoomFor(Folder, folders.FreeBytes);
 
         string unfinished = NewScratchName();
         await image.AddSubvolumeAsync(unfinished, cancellation);
-        await CopyAsync(Folder, FilesOf(unfinished), cancellation);
+        await ImageCopies.CopyAsync(Folder, FilesOf(unfinished), cancellation);
         WholeFiles.Rename(image.PathOf(unfinished), image.PathOf(CopyName(epoch)));
         await image.SyncAsync(cancellation);
 
@@ -202,29 +193,15 @@ internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders fo
         await Task.WhenAny(linked.Task, replacing).Unwrap();
     }
 
-    private Task ExportAsync(string subvolume, string target, CancellationToken cancellation) => folders.WithScratchAsync(async scratch =>
-    {
-        DemandRoomFor(FilesOf(subvolume), folders.FreeBytes);
-        WholeFiles.CreateFolder(Path.GetDirectoryName(scratch)!);
-        await CopyAsync(FilesOf(subvolume), scratch, cancellation);
-        await LongWork.RunAsync(() => WholeFiles.ReplaceFolder(scratch, target));
-    });
-
-    private static void DemandRoomFor(string files, long room)
-    {
-        long bytes = DiskCalls.UseOf(files + "/.").Bytes;
-        if (bytes > room) throw new VolumeException($"the disk lacks {bytes >> 20} MiB for a copy of its files");
-    }
+    private Task ExportAsync(long epoch, CancellationToken cancellation) =>
+        ImageCopies.ExportAsync(folders, FilesOf(CopyName(epoch)), Folder, folders.FreeBytes, cancellation);
 
     private async Task KeepAsync(string subvolume, string folder, CancellationToken cancellation)
     {
-        string kept = folders.FolderOf(folder);
-        if (!Directory.Exists(kept))
-        {
-            // Nobody has asked for this copy, so it must not make the node evict its pods. The files stay in the image meanwhile.
-            DemandRoomFor(FilesOf(subvolume), ClaimSnapshots.SpareBytes(Path.GetDirectoryName(image.Root)!));
-            await ExportAsync(subvolume, kept, cancellation);
-        }
+        Invariant.Check(LinkedEpoch is null || LinkedEpoch != EpochOf(subvolume));
+        if (!Kept.Has(folder)) await Kept.KeepAsync(subvolume, folder, cancellation);
+
+        // After the renaming, only the mark is left.
         await DropAsync(subvolume, cancellation);
     }
 

@@ -1,3 +1,4 @@
+using Hive.Standby;
 using Microsoft.Extensions.Logging;
 
 namespace Hive.Drone.Shell;
@@ -13,6 +14,8 @@ internal sealed record ReplicaSite(string Node, IReplicaHost Host, IReplicaPeers
 
     /// <summary>Returns the number of sessions that this process has got.</summary>
     public Func<long> CountSessions { get; init; } = () => 0;
+
+    public StandbyMutant Mutant { get; init; }
 
     /// <summary>Returns a number for snapshots that are taken together. This process gives it to no others.</summary>
     public long NextSnapshotNumber(long above)

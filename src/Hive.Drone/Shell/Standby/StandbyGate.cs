@@ -20,6 +20,22 @@ internal sealed class StandbyGate(StandbyVolumes volumes, IClaimFolders folders,
 
     public bool HasImage(PersistentVolume volume) => volumes.Names.Contains(LocalStorage.FolderOf(volume));
 
+    public async Task CopyOutAsync(PersistentVolume volume, CancellationToken cancellation)
+    {
+        string folder = LocalStorage.FolderOf(volume)!;
+        if (volumes.FindKeeper(folder) is not { } store) return;
+        try
+        {
+            await store.CopyOutAsync(folder, cancellation);
+        }
+        catch (VolumeException failure)
+        {
+            ObjectReference? claim = volume.Spec.ClaimRef;
+            string move = ShellCommand.Cite($"hive volume move {claim?.Name} -n {claim?.Namespace} --to NODE");
+            throw new VolumeException($"persistentvolumeclaim \"{claim?.Name}\": {failure.Message}. Free some room, or run {move}");
+        }
+    }
+
     public async Task AwaitStartAsync(PersistentVolume volume, string node, CancellationToken cancellation)
     {
         long began = clock.GetTimestamp();

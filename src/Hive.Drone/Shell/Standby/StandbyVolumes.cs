@@ -65,6 +65,13 @@ internal sealed class StandbyVolumes : IStandbyFolders
 
     public bool IsLinked(string name) => Find(name)?.Replica.Store.IsLinked == true;
 
+    /// <summary>Finds the volume whose image has the kept files of this name. Returns null if none has.</summary>
+    public IReplicaStore? FindKeeper(string folder)
+    {
+        if (!StandbyStorage.IsKeptFolder(folder)) return null;
+        return _workers.Values.Select(worker => worker.Replica.Store).FirstOrDefault(store => store.KeepsInImage(folder));
+    }
+
     public long ChargedBytesOf(string name) => Find(name)?.Replica.Store.ChargedBytes ?? 0;
 
     /// <summary>Passes the leader's orders on, and returns the newest reports. It does not wait for the work.</summary>
@@ -116,6 +123,7 @@ internal sealed class StandbyVolumes : IStandbyFolders
     /// <summary>Does this class's part when a user removes a folder.</summary>
     public Task RemoveAsync(string name)
     {
+        if (FindKeeper(name) is { } keeper) return keeper.DeleteKeptAsync(name);
         if (Find(name) is not { } worker) return Task.CompletedTask;
         IReplicaStore store = worker.Replica.Store;
 

@@ -82,6 +82,7 @@ internal sealed class ClaimedVolumes(IQueenLink link, IClaimFolders folders, Cla
         {
             throw new VolumeException($"persistentvolume \"{persistent.Name}\" is on the node {node}; let the pod run there");
         }
+        if (folders.Gate is { } gate) await gate.CopyOutAsync(persistent, cancellation);
         bool hasImage = StandbyStorage.RecordOf(persistent) is { IsStarted: true } or { Base: not null } or { IsUnconfirmed: true };
         // An empty folder beside an image would later count as a loaded backup, and replace the data.
         hasImage |= folders.Gate?.HasImage(persistent) == true;

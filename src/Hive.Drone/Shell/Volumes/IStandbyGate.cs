@@ -18,4 +18,7 @@ internal interface IStandbyGate
 
     /// <summary>Says why no container of the pod may start. Returns null if one may.</summary>
     Task<string?> FindObstacleAsync(DesiredPod pod, CancellationToken cancellation);
+
+    /// <summary>Gives the kept files of a failover a plain folder, because no pod may depend on another volume's image.</summary>
+    Task CopyOutAsync(PersistentVolume volume, CancellationToken cancellation);
 }
