@@ -24,6 +24,9 @@ public static class StandbyLimits
     /// <summary>The same for a standby that was cordoned or shut down. It usually returns, and then needs only a difference.</summary>
     public const int MaintenanceSeconds = 600;
 
+    /// <summary>Each node reads its copy this often, to find damaged blocks.</summary>
+    public const int CheckEverySeconds = 24 * 3600;
+
     /// <summary>Pods wait at most this time for a silent standby, which could show that their copy went back.</summary>
     public const int WitnessSeconds = 15;
 

@@ -9,4 +9,5 @@ internal enum StandbyMutant
     StandbyIsRetiredAtOnce,
     RebootIsNotAwaited,
     KeptFilesAreCopiedOut,
+    DamageIsIgnored,
 }

@@ -206,6 +206,14 @@ internal enum Mutant
     // The scenario "rollbacks".
     RollbackIsNotAnnounced,
     SchedulerIsNotAsked,
+
+    // The scenario "copies".
+    StandbyIsRetiredAtOnce,
+    RebootIsNotAwaited,
+    DrainEvictsBeforeCopy,
+    KeptFilesAreCopiedOut,
+    KeptFilesExpireUnseen,
+    DamageIsIgnored,
 }
 
 /// <summary>Implements the mutants of the shell.</summary>
@@ -219,6 +227,7 @@ internal static class Mutations
         Mutant.RollbackGoesUnnoticed => Scenario.Machines,
         Mutant.StallGoesUnnoticed => Scenario.Stalls,
         >= Mutant.SessionsExpireByLogTime and <= Mutant.NewLeaderShortensSessions => Scenario.Sessions,
+        >= Mutant.StandbyIsRetiredAtOnce => Scenario.Copies,
         >= Mutant.RollbackIsNotAnnounced => Scenario.Rollbacks,
         >= Mutant.BarePodIsNotListed => Scenario.Operations,
         >= Mutant.RoutesEndWithTheDevice => Scenario.Encryption,

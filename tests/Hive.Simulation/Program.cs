@@ -14,7 +14,7 @@ internal static class Program
         if (arguments is null)
         {
             Console.Error.WriteLine(
-                "usage: [--scenario queens|addresses|encryption|machines|moves|operations|returns|rollbacks|pods|sessions|slow|stalls|standby] [--seed N] [--seeds COUNT] [--minutes M] [--seconds S] [--mutant NAME|NAME,NAME|all [--trials N]] [--without FAULT,..] [--threads N] [--trace] [--twice] [--keep-going]");
+                "usage: [--scenario queens|addresses|copies|encryption|machines|moves|operations|returns|rollbacks|pods|sessions|slow|stalls|standby] [--seed N] [--seeds COUNT] [--minutes M] [--seconds S] [--mutant NAME|NAME,NAME|all [--trials N]] [--without FAULT,..] [--threads N] [--trace] [--twice] [--keep-going]");
             return 2;
         }
         if (arguments.Mutants.Count > 0) return MutantTable.Run(arguments);

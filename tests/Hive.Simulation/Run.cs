@@ -46,6 +46,9 @@ internal enum Scenario
 
     /// <summary>The owner of <see cref="Standby"/> moves, rolls back and consents through operations.</summary>
     Rollbacks,
+
+    /// <summary>The volumes of <see cref="Standby"/> have sizes, and go through reboots, changes of class, damage and deletion.</summary>
+    Copies,
 }
 
 /// <summary>The options of a run.</summary>
@@ -104,6 +107,7 @@ internal static class Run
             Scenario.Sessions => new Renewals.SessionsRun(options),
             Scenario.Pods => new PodsRun(options),
             Scenario.Standby or Scenario.Rollbacks or Scenario.Machines => new Failovers.StandbyRun(options),
+            Scenario.Copies => new Copies.CopiesRun(options),
             Scenario.Returns => new Returns.ReturnsRun(options),
             Scenario.Stalls => new StallsRun(options),
             Scenario.Addresses => new Addresses.AddressesRun(options),

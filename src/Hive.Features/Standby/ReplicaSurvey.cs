@@ -15,6 +15,9 @@ internal sealed class ReplicaSurvey(IStandbyDrones drones, TimeProvider time)
     /// <summary>The folders of the volumes whose former standbys must keep their images.</summary>
     private HashSet<string> _inDoubt = [];
 
+    /// <summary>The folders of the volumes whose standbys have damaged blocks.</summary>
+    private HashSet<string> _damaged = [];
+
     /// <summary>The start of the last survey.</summary>
     private TimeSpan _now;
 
@@ -40,6 +43,7 @@ internal sealed class ReplicaSurvey(IStandbyDrones drones, TimeProvider time)
         _known = reachable.ToDictionary(drone => drone.Node, drone => _known.GetValueOrDefault(drone.Node) ?? new KnownReports());
         HashSet<string> idle = [.. cluster.Orders.Where(IsIdle).Select(order => order.Folder)];
         _inDoubt = [.. cluster.Orders.Where(IsCopyInDoubt).Select(order => order.Folder)];
+        _damaged = [.. cluster.Orders.Where(IsStandbyDamaged).Select(order => order.Folder)];
         foreach (DroneAddress[] some in reachable.Chunk(AtOnce))
         {
             await Task.WhenAll(some.Select(drone => AskAsync(drone, cluster, idle, cancellation)));
@@ -57,13 +61,18 @@ internal sealed class ReplicaSurvey(IStandbyDrones drones, TimeProvider time)
     private bool IsCopyInDoubt(ReplicaOrder order)
     {
         if (order.Record.Retired.Count == 0) return false;
-        if (order.Record.Standby is not { } standby || ReportOf(standby, order.Folder) is not { } report) return true;
+        if (order.Record.Standby is not { } standby || ReportOf(standby, order.Folder) is not { IsDamaged: false } report) return true;
         Dictionary<string, ReplicaReport> reports = new() { [standby] = report };
         return !new VolumeStanding(order.Folder, order.Record, reports, new LagWatch()).IsCopySeen;
     }
 
-    private ReplicaOrder OrderFor(string node, ReplicaOrder order) =>
-        order with { IsCopyInDoubt = _inDoubt.Contains(order.Folder) && order.Record.Retired.Contains(node) };
+    private bool IsStandbyDamaged(ReplicaOrder order) => order.Peer is { } peer && ReportOf(peer.Node, order.Folder) is { IsDamaged: true };
+
+    private ReplicaOrder OrderFor(string node, ReplicaOrder order) => order with
+    {
+        IsCopyInDoubt = _inDoubt.Contains(order.Folder) && order.Record.Retired.Contains(node),
+        Peer = _damaged.Contains(order.Folder) ? order.Peer! with { IsDamaged = true } : order.Peer,
+    };
 
     private async Task AskAsync(DroneAddress drone, StandbyCluster cluster, HashSet<string> idle, CancellationToken cancellation)
     {

@@ -58,7 +58,6 @@ internal sealed class StandbyMemory(ObjectStorage storage, ReplicaSurvey survey,
     {
         string primary = volumes[0].Record.Primary;
         Pod[] pods = [.. volumes.SelectMany(volume => volume.Pods).DistinctBy(pod => pod.Metadata.Uid)];
-        Pod[] placed = [.. pods.Where(pod => pod.Spec.NodeName == primary)];
         bool hasWaitingPod = pods.Any(pod => pod.Spec.NodeName.Length == 0);
         Dictionary<string, string> lacks = FindLacks(cluster, volumes[0].Folder, pods, isUrgent: hasWaitingPod || IsFenced(primary));
         bool isRestored = volumes.Any(one => VolumeRecovery.Of(one.Volume) is not null || VolumeMove.TargetOf(one.Volume) is not null);
@@ -74,16 +73,17 @@ internal sealed class StandbyMemory(ObjectStorage storage, ReplicaSurvey survey,
             FreeBytes = survey.AnswerOf(name)?.FreeBytes ?? 0,
         };
 
+        string? FindObstacle(Pod pod) =>
+            pod.Spec.NodeName == primary ? VolumeUsers.FindObstacle(pod) : cluster.Placement.FindTie(pod, primary);
+
         NodeStanding[] nodes = [.. cluster.Nodes.Keys.Union([primary]).Select(name => StandingOf(name) with { IsFenced = IsFenced(name) })];
         long now = time.Log.Ticks / TimeSpan.TicksPerSecond;
         long unixSeconds = NodeObservations.TimeOf(cluster.At).UnixSeconds;
         return new VolumeGroup([.. volumes.Select(volume => Describe(volume, volumes))], nodes, now, unixSeconds)
         {
-            Obstacle = isRestored
-                ? "a command is replacing its data"
-                : placed.Select(VolumeUsers.FindObstacle).FirstOrDefault(obstacle => obstacle is not null),
+            Obstacle = isRestored ? "a command is replacing its data" : pods.Select(FindObstacle).OfType<string>().FirstOrDefault(),
             IsBeingReplaced = isRestored,
-            HasPodOnPrimary = placed.Length > 0,
+            HasPodOnPrimary = pods.Any(pod => pod.Spec.NodeName == primary),
             HasWaitingPod = hasWaitingPod,
         };
     }

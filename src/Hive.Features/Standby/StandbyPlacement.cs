@@ -25,6 +25,20 @@ internal sealed class StandbyPlacement(StandbyCluster cluster)
         && pods.All(pod => EmptyNodes.Selects(pod, node))
         && pods.SelectMany(cluster.OtherVolumesOf).All(selector => NodeSelection.Matches(node, selector));
 
+    /// <summary>
+    /// Says why a pod can run only on the primary. Returns null if its other volumes allow another node.
+    /// A failover would not start such a pod, and would take only some of its claims back in time.
+    /// </summary>
+    public string? FindTie(Pod pod, string primary)
+    {
+        if (!cluster.Nodes.ContainsKey(primary)) return null;
+        bool IsTie(NodeSelector selector) =>
+            cluster.Nodes.Values.All(node => NodeSelection.Matches(node, selector) == (node.Name == primary));
+
+        bool isTied = cluster.OtherVolumesOf(pod).Any(selector => selector is not null && IsTie(selector));
+        return isTied ? $"the pod {pod.Name} also uses a volume that only {primary} has" : null;
+    }
+
     /// <summary>True if the node works, and no cordon or taint keeps the pods away.</summary>
     public bool IsOpen(Node node, Pod[] pods)
     {

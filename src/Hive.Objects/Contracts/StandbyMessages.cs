@@ -25,7 +25,12 @@ public sealed record ReplicaOrder(string Folder, StandbyRecord Record, long Byte
     public bool IsRemembered { get; init; }
 }
 
-public sealed record ReplicaPeer(string Node, string Host, int Port);
+public sealed record ReplicaPeer(string Node, string Host, int Port)
+{
+    /// <inheritdoc cref="ReplicaReport.IsDamaged"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsDamaged { get; init; }
+}
 
 /// <summary>A drone's answer to its orders.</summary>
 /// <param name="Replicas">
@@ -81,6 +86,10 @@ public sealed record ReplicaReport
 
     /// <summary>True if the image cannot be written. Only <see cref="IsHeld"/> is known then.</summary>
     public bool IsBroken { get; init; }
+
+    /// <summary>True if the node has found blocks in its copy that differ from their checksums.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsDamaged { get; init; }
 
     /// <summary>True if a broken image would be mounted again once its pods have stopped.</summary>
     public bool NeedsRemount { get; init; }

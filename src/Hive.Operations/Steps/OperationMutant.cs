@@ -25,4 +25,7 @@ public enum OperationMutant
 
     /// <summary>A rollback restores the objects before the volume's record names it.</summary>
     RollbackIsNotAnnounced,
+
+    /// <summary>A drain evicts a pod although no other node has a current copy of its claim.</summary>
+    DrainEvictsBeforeCopy,
 }

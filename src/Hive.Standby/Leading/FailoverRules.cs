@@ -57,6 +57,7 @@ internal static class FailoverRules
         if (group.Volumes.Any(volume => volume.Record.Change?.Kind == StandbyChangeKind.ToLocal)) return "it is changing its class";
         if (group.Standby is not { } standby) return "it has no standby";
         if (!group.Volumes.All(volume => volume.Record.HasCopy && volume.IsCopySeen)) return $"{standby} shows no current copy";
+        if (IsDamaged(group, standby)) return $"{standby} has found damaged blocks";
         if (!HasCurrentMoment(group, standby)) return $"{standby} has no current copy of all claims of its pods from one moment";
         if (!group.Takes(standby)) return $"{standby} does not take its pods";
         if (FindLackOfAll(group, standby) is { } lack) return $"its pods would start on no other node ({standby}: {lack})";
@@ -64,7 +65,7 @@ internal static class FailoverRules
         return isAllowed ? null : "it may lose more than its class allows";
     }
 
-    /// <summary>Finds the node whose copy lacks the fewest writes. Returns null if no node has the whole group.</summary>
+    /// <summary>Finds the sound copy that lacks the fewest writes. Returns null if no node has the whole group.</summary>
     public static string? FindOffer(VolumeStanding volume, VolumeGroup group)
     {
         IEnumerable<string> others = volume.Record.Nodes.Where(node => node != volume.Record.Primary && HasAll(group, node));
@@ -75,7 +76,7 @@ internal static class FailoverRules
             long moment = FindMoment(group, node) ?? -1;
             long number = FindLastShared(group, node)?.Min(snapshot => snapshot.Number) ?? -1;
             bool isPrimary = node == volume.Record.Primary;
-            return (moment, number, isPrimary, volume.NewestOn(node)?.Order);
+            return (!IsDamaged(group, node), moment, number, isPrimary, volume.NewestOn(node)?.Order);
         });
     }
 
@@ -87,6 +88,7 @@ internal static class FailoverRules
         string loss = FindMoment(group, node) is { } moment
             ? $"The copy on {node} lacks what was written after {new Time(moment)}"
             : $"The copy on {node} has no known snapshot in common with the present data, so it may lack any write";
+        if (IsDamaged(group, node)) loss += ". Some of its files cannot be read";
         return isSetback ? loss : loss + DescribeMixture(group, node);
     }
 
@@ -129,6 +131,8 @@ internal static class FailoverRules
         if (!PartnerRules.AreRecorded(group) || group.MomentOn(node) is not { } snapshots) return false;
         return group.Volumes.Zip(snapshots).All(pair => pair.First.IsCurrent(node, pair.Second));
     }
+
+    private static bool IsDamaged(VolumeGroup group, string node) => group.Volumes.Any(volume => volume.IsDamagedOn(node));
 
     private static bool HasAll(VolumeGroup group, string node) => group.Volumes.All(volume => volume.NewestOn(node) is not null);
 

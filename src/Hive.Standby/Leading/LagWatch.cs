@@ -39,8 +39,11 @@ public sealed class LagWatch
         else if (FindAgeOfCopy(volume, group) is { } age) ProtectedAt = Math.Min(ProtectedAt, group.Now - age);
         if (volume.ReportOf(record.Standby) is not null) HeardAt = group.Now;
 
-        bool IsWell(string? node, string? transferProblem) =>
-            volume.ReportOf(node) is { IsBroken: false, HasFolder: false } && transferProblem is null && group.Takes(node);
+        bool IsWell(string? node, string? transferProblem)
+        {
+            bool answers = volume.ReportOf(node) is { IsBroken: false, HasFolder: false };
+            return answers && !volume.IsDamagedOn(node) && transferProblem is null && group.Takes(node);
+        }
 
         if (IsWell(record.Standby, volume.LastPrimaryReport?.TransferProblem)) WellAt = group.Now;
         if (IsWell(record.Candidate, volume.LastPrimaryReport?.CandidateProblem)) CandidateWellAt = group.Now;

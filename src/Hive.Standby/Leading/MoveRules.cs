@@ -31,6 +31,9 @@ internal static class MoveRules
         if (group.Target is not null) return group.Target == group.Standby;
         if (group.Obstacle is not null) return false;
         if (group.PrimaryNode.IsShuttingDown) return true;
+
+        // The standby has the same writes on other blocks. The former primary then gets a whole copy.
+        if (group.Volumes.Any(volume => volume.IsDamagedOn(volume.Record.Primary))) return true;
         if (group.HasPodOnPrimary || !group.PrimaryNode.MayWrite) return false;
 
         // A volume without pods leaves a drained node too.
@@ -38,8 +41,13 @@ internal static class MoveRules
         return group.HasWaitingPod && group.PrimaryNode.Lack is not null && group.Fits(group.Standby);
     }
 
-    private static bool CanDeliver(VolumeGroup group) => group.Takes(group.Standby) && group.Volumes.All(volume =>
-        volume.Record.HasCopy && volume.IsCopySeen && volume.LastPrimaryReport is { TransferProblem: null, Problem: null });
+    private static bool CanDeliver(VolumeGroup group) => group.Takes(group.Standby) && group.Volumes.All(CanDeliver);
+
+    private static bool CanDeliver(VolumeStanding volume)
+    {
+        bool hasSoundCopy = volume.Record.HasCopy && volume.IsCopySeen && !volume.IsDamagedOn(volume.Record.Standby);
+        return hasSoundCopy && volume.LastPrimaryReport is { TransferProblem: null, Problem: null };
+    }
 
     private static StandbyRecord[]? Finish(VolumeGroup group)
     {

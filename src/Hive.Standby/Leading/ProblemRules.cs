@@ -97,11 +97,24 @@ internal static class ProblemRules
         StandbyRecord record = volume.Record;
         if (!record.IsStarted || record.IsEnded) return null;
 
+        if (ExplainDamage(volume) is { } damage) return damage + DescribeCandidate(volume);
         if (IsStandbyLate(volume, group) || DoesWarningStay(volume)) return ExplainLag(volume, group) + DescribeCandidate(volume);
         if (group.Obstacle is { } obstacle && record.Change is null) return $"it cannot fail over, because {obstacle}";
         if (FindLastingLack(volume, group) is { } lack) return $"its pods would not start on its standby {record.Standby}: {lack}";
         string? troubled = record.Nodes.FirstOrDefault(node => volume.ReportOf(node)?.Problem is not null);
         return troubled is null ? null : $"on {troubled}, {volume.ReportOf(troubled)!.Problem}";
+    }
+
+    private static string? ExplainDamage(VolumeStanding volume)
+    {
+        StandbyRecord record = volume.Record;
+        string?[] damaged = [.. new[] { record.Primary, record.Standby }.Where(volume.IsDamagedOn)];
+        return damaged switch
+        {
+            [var one] => $"the copy on {one} has damaged blocks, and is replaced from the other one. Check the disk of {one}",
+            [var one, var other] => $"the copies on {one} and {other} have damaged blocks. Restore the files that cannot be read",
+            _ => null,
+        };
     }
 
     /// <summary>A new leader restarts the timer. That must not end a warning.</summary>

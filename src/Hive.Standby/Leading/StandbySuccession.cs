@@ -11,12 +11,16 @@ internal static class StandbySuccession
     {
         Invariant.Check(node != group.PrimaryNode.Name);
         bool hasCaughtUp = HasCaughtUp(group, node);
+
+        // The volumes of a group keep one standby. So they all replace it at once, or none does.
+        VolumeStanding[] others = [.. group.Volumes.Where(volume => volume.Record.Standby != node)];
+        bool replacesAtOnce = others.All(volume => HasNoCopy(volume, group)) || others.Any(CannotFillCandidate);
         return group.TryEach(volume =>
         {
             StandbyRecord record = volume.Record;
             if (record.Standby == node) return DropCandidate(volume);
             if (record.Candidate == node && hasCaughtUp) return WithRoles(volume, standby: node, candidate: null);
-            if (MustReplaceAtOnce(volume, group))
+            if (replacesAtOnce || record.Standby is null)
             {
                 return WithRoles(volume, standby: node, candidate: null) with { HasCopy = false, LateSince = null };
             }
@@ -37,21 +41,25 @@ internal static class StandbySuccession
 
     private static bool HasConfirmedWrites(VolumeStanding volume, string node, SnapshotId snapshot)
     {
-        if (snapshot.Epoch != volume.Record.Epoch || !volume.IsCurrent(node, snapshot)) return false;
+        if (snapshot.Epoch != volume.Record.Epoch || !volume.IsCurrent(node, snapshot) || volume.IsDamagedOn(node)) return false;
         if (volume.Watch.Protected is not { } confirmed) return true;
         return !volume.History.Lacks(volume.Locate(node, snapshot), confirmed);
     }
 
-    /// <summary>True if the standby has nothing to protect, or if the drones cannot fill a second node beside it.</summary>
-    private static bool MustReplaceAtOnce(VolumeStanding volume, VolumeGroup group)
+    private static bool HasNoCopy(VolumeStanding volume, VolumeGroup group)
+    {
+        string? standby = volume.Record.Standby;
+        bool isGone = !group.Nodes.Any(node => node.Name == standby);
+        bool isEmpty = volume.ReportOf(standby) is { IsBroken: false, Snapshots: [] };
+        return isGone || isEmpty;
+    }
+
+    /// <summary>A drone of release 0.3.0 stores the record without its candidate.</summary>
+    private static bool CannotFillCandidate(VolumeStanding volume)
     {
         StandbyRecord record = volume.Record;
         if (volume.Mutant == StandbyMutant.StandbyIsRetiredAtOnce) return true;
-        bool isGone = !group.Nodes.Any(node => node.Name == record.Standby);
-        bool isEmpty = volume.ReportOf(record.Standby) is { IsBroken: false, Snapshots: [] };
-        if (isGone || isEmpty) return true;
 
-        // A drone of release 0.3.0 stores the record without its candidate.
         bool IgnoresCandidate(string? node) => volume.CurrentReportOf(node) is { Record.Candidate: null };
         return record.Candidate is not null && (IgnoresCandidate(record.Primary) || IgnoresCandidate(record.Candidate));
     }

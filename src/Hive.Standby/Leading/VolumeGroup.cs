@@ -107,6 +107,8 @@ public sealed record VolumeStanding(string Name, StandbyRecord Record, IReadOnly
         return !History.Lacks(place, confirmed);
     }
 
+    internal bool IsDamagedOn(string? node) => Mutant != StandbyMutant.DamageIsIgnored && ReportOf(node) is { IsDamaged: true };
+
     internal SnapshotPlace Locate(string node, SnapshotId snapshot) => History.Locate(snapshot, ReportOf(node)?.LabelOf(snapshot));
 
     /// <inheritdoc cref="VolumeHistory.FindLastShared"/>

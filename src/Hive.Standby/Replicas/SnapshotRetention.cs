@@ -81,7 +81,8 @@ public static class SnapshotRetention
         if (state.Copies.Any(copy => copy.SameAs == snapshot)) return true;
 
         // Until both nodes have a snapshot of this epoch, its base is what they have in common.
-        bool isShared = record.HasCopy && state.Snapshots[^1].Epoch == record.Epoch;
+        bool isUnconfirmed = state.LinkedEpoch == record.Epoch && state.Delivered is null && record.Protected is null;
+        bool isShared = record.HasCopy && state.Snapshots[^1].Epoch == record.Epoch && !isUnconfirmed;
         return snapshot == record.Base && !isShared;
     }
 

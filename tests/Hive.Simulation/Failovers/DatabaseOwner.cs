@@ -3,6 +3,7 @@ using Hive.Objects;
 using Hive.Simulation.Operations;
 using Hive.Simulation.Pods;
 using Hive.Simulation.World;
+using Hive.Transfer.Volumes;
 
 namespace Hive.Simulation.Failovers;
 
@@ -32,13 +33,40 @@ internal sealed class DatabaseOwner(PodsWorld world, SimRandom random)
 
     public StandbyRecord[] Records => [.. Volumes.Select(volume => StandbyStorage.RecordOf(volume)!)];
 
-    public async Task RunAsync()
+    public async Task InstallAsync()
     {
         BusyClaims = _claims.Length;
         Write();
         if (_hasStrictClass) await CreateAsync(StrictClass(), space: "");
         foreach (string claim in _claims) await CreateAsync(ClaimOf(claim));
         await CreateAsync(Database());
+    }
+
+    public async Task UninstallAsync()
+    {
+        while (world.Witness.View.Find<Deployment>(Space, Name) is not null) await DeleteAsync<Deployment>(Name);
+        foreach (string claim in _claims)
+        {
+            while (world.Witness.View.Find<PersistentVolumeClaim>(Space, claim) is not null) await DeleteAsync<PersistentVolumeClaim>(claim);
+        }
+    }
+
+    /// <summary>Brings deleted volumes back, with new claims and a new Deployment.</summary>
+    public async Task ReinstallAsync(PersistentVolume[] volumes)
+    {
+        foreach (PersistentVolume volume in volumes)
+        {
+            PersistentVolumeClaim claim = ClaimOf(volume.Spec.ClaimRef!.Name);
+            claim = claim with { Spec = claim.Spec with { VolumeName = volume.Name, StorageClassName = volume.Spec.StorageClassName } };
+            await CreateAsync(claim);
+            await CreateAsync(FormerVolume.Reserved(volume, claim), space: "");
+        }
+        await CreateAsync(Database());
+    }
+
+    public async Task RunAsync()
+    {
+        await InstallAsync();
         while (true)
         {
             await world.Time.After(random.Between(TimeSpan.Zero, world.Plan.Think * 2));
@@ -130,16 +158,16 @@ internal sealed class DatabaseOwner(PodsWorld world, SimRandom random)
         }
     }
 
-    private Task<string> CordonAsync(string name, bool isCordoned) =>
+    public Task<string> CordonAsync(string name, bool isCordoned) =>
         world.Api.ChangeAsync<Node>("", name, node => node with { Spec = node.Spec with { Unschedulable = isCordoned } });
 
-    private async Task AcceptOfferAsync()
+    public async Task AcceptOfferAsync()
     {
         foreach (PersistentVolume volume in Volumes)
         {
             // A user who skips the confirmation gives up the promises that are checked here, so this one first waits for all nodes.
-            StandbyRecord shown = StandbyStorage.RecordOf(volume)!;
-            if (shown.Problem?.Offer is null || (shown.IsUnconfirmed && !world.IsHealed)) continue;
+            StandbyRecord? shown = StandbyStorage.RecordOf(volume);
+            if (shown?.Problem?.Offer is null || (shown.IsUnconfirmed && !world.IsHealed)) continue;
             world.Replicas!.Accept(shown);
             if (Operators is not null) await Operators.ConsentAsync(volume, shown.Problem);
             else await RequestAsync(volume, record => record.Problem == shown.Problem ? record.WithConsent(shown.Problem) : record);
@@ -156,6 +184,12 @@ internal sealed class DatabaseOwner(PodsWorld world, SimRandom random)
             world.Note($"user: creates {value.Metadata.Name} {await world.Api.CreateAsync(value)}");
             await world.Time.After(WriteLedger.Period);
         }
+    }
+
+    private async Task DeleteAsync<T>(string name) where T : HiveObject
+    {
+        await world.Api.DeleteAsync<T>(Space, name);
+        await world.Time.After(TimeSpan.FromSeconds(1));
     }
 
     private Deployment Database()

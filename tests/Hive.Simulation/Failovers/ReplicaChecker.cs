@@ -72,7 +72,7 @@ internal sealed class ReplicaChecker
         SimClaimFolders disk = drone.Disk.Claims;
         IEnumerable<Volume> claims = container.Order.Of.Pod.Spec.Volumes.Where(volume => volume.PersistentVolumeClaim is not null);
         string[] folders = [.. claims.Select(volume => disk.ReadLink(SimClaimFolders.LinkOf(container.Pod, volume.Name))!)];
-        SimFiles[] files = [.. folders.Select(disk.Images.LinkedFiles).OfType<SimFiles>()];
+        SimFiles[] files = [.. folders.Select(disk.Images.FilesOf).OfType<SimFiles>()];
         Violation.Unless(files.Length == folders.Length, "no-stale-copy-serves", () => $"{drone} starts {container.Id} without its files");
 
         _writers.RemoveAll(other => !other.Container.IsRunning);
@@ -190,7 +190,7 @@ internal sealed class ReplicaChecker
         foreach (Change change in changes)
         {
             if (change is not { Before: Stored<PersistentVolume> before, After: Stored<PersistentVolume> after }) continue;
-            StandbyRecord old = StandbyStorage.RecordOf(before.Value)!, next = StandbyStorage.RecordOf(after.Value)!;
+            if (StandbyStorage.RecordOf(before.Value) is not { } old || StandbyStorage.RecordOf(after.Value) is not { } next) continue;
             RecordWrites++;
             if (_world.Trace.Prints) _world.Note($"record of {after.Value.Name}: {StandbyJson.Write(next)}");
             if (_isRestoringQueens || HasCopyTakenOver) continue;

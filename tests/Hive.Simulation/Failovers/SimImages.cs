@@ -9,11 +9,20 @@ internal sealed class SimFiles(BigInteger writes)
 {
     /// <summary>Bit N is set if the files have the application's write number N.</summary>
     public BigInteger Writes { get; set; } = writes;
+
+    public bool IsDamaged { get; set; }
 }
 
 /// <param name="IsMarked">True if the drone counts it as whole.</param>
 /// <param name="IsPartial">True if a part of its stream is missing.</param>
-internal sealed record SimSnapshot(BigInteger Writes, bool IsMarked = false, bool IsPartial = false, long? Label = null);
+internal sealed record SimSnapshot(BigInteger Writes, bool IsMarked = false, bool IsPartial = false, long? Label = null)
+{
+    /// <summary>True if it has a block that cannot be read. A difference shares that block.</summary>
+    public bool IsDamaged { get; init; }
+}
+
+/// <summary>The files that a failover or a fork has left on a node.</summary>
+internal sealed record SimKeptFiles(BigInteger Writes, bool IsInImage);
 
 /// <summary>What one disk has of one volume.</summary>
 internal sealed class SimImage
@@ -34,15 +43,20 @@ internal sealed class SimImage
 
     public Dictionary<SnapshotId, SimSnapshot> Snapshots { get; private init; } = [];
 
-    /// <summary>The writes in the kept folders.</summary>
-    public BigInteger Kept { get; set; }
+    /// <summary>The files of the plain folder after a change to the class <c>local</c>.</summary>
+    public SimFiles? Plain { get; set; }
+
+    /// <summary>By the name of their folder.</summary>
+    public SortedDictionary<string, SimKeptFiles> Kept { get; private init; } = new(StringComparer.Ordinal);
+
+    public BigInteger KeptWrites => Kept.Values.Aggregate(BigInteger.Zero, (all, files) => all | files.Writes);
 
     /// <summary>The writes of each writable copy that has become a folder, by its epoch.</summary>
     public SortedDictionary<long, BigInteger> KeptCopies { get; private init; } = [];
 
     public BigInteger AllWrites => Copies.Values.Select(copy => copy.Writes)
         .Concat(Snapshots.Values.Where(snapshot => snapshot.IsMarked).Select(snapshot => snapshot.Writes))
-        .Aggregate(Kept, (all, writes) => all | writes);
+        .Aggregate(KeptWrites | (Plain?.Writes ?? 0), (all, writes) => all | writes);
 
     /// <summary>The writes of the snapshot that a failover to this disk would take.</summary>
     public BigInteger? NewestWrites =>
@@ -56,7 +70,7 @@ internal sealed class SimImage
         Mount = Mount,
         Copies = new(Copies.ToDictionary(pair => pair.Key, pair => new SimFiles(pair.Value.Writes))),
         Snapshots = new(Snapshots),
-        Kept = Kept,
+        Kept = new(Kept, StringComparer.Ordinal),
         KeptCopies = new(KeptCopies),
     };
 }
@@ -76,13 +90,18 @@ internal sealed class SimImages
     public SimFiles? LinkedFiles(string folder) =>
         ByFolder.GetValueOrDefault(folder) is { LinkedEpoch: { } epoch } image ? image.Copies[epoch] : null;
 
+    /// <summary>The files that a container gets, in either class.</summary>
+    public SimFiles? FilesOf(string folder) => LinkedFiles(folder) ?? ByFolder.GetValueOrDefault(folder)?.Plain;
+
     /// <summary>An administrator adds the kept folders of another machine.</summary>
     public void AddKept(SimImages other)
     {
         foreach ((string folder, SimImage image) in other.ByFolder)
         {
             ByFolder.TryAdd(folder, new SimImage());
-            ByFolder[folder].Kept |= image.Kept;
+            string name = $"{folder}-of-another-machine";
+            BigInteger earlier = ByFolder[folder].Kept.GetValueOrDefault(name)?.Writes ?? 0;
+            ByFolder[folder].Kept[name] = new SimKeptFiles(earlier | image.KeptWrites, IsInImage: false);
         }
     }
 

@@ -59,6 +59,8 @@ internal sealed class SimReplicaHost(SimDrone drone, SimProcess process, PodsWor
         DemandRoom();
     }
 
+    public Task WaitAsync(TimeSpan time, CancellationToken cancellation) => Task.Delay(time, process.Clock, cancellation);
+
     public void DemandRoom()
     {
         if (Images.IsFull) throw new IOException("No space left on device");

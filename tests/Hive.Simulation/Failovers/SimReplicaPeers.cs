@@ -9,16 +9,19 @@ namespace Hive.Simulation.Failovers;
 /// <summary>The stream of one snapshot. It breaks off if its sender ends or is cut off.</summary>
 internal sealed class SimTransfer(Func<bool> isConnected) : MemoryStream
 {
+    /// <summary>Null for a whole copy.</summary>
+    public SnapshotId? Parent { get; set; }
+
     public BigInteger Finish() => isConnected() ? new BigInteger(ToArray()) : throw new IOException("the stream has broken off");
 }
 
 /// <summary>A primary's calls to its standby, without HTTP.</summary>
-internal sealed class SimReplicaPeers(SimDrone caller, DronePorts ports) : IReplicaPeers
+internal sealed class SimReplicaPeers(SimDrone caller, DronePorts ports, TimeSpan wholeCopyTakes) : IReplicaPeers
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     public Task<IReadOnlyList<SnapshotId>> ListAsync(ReplicaPeer peer, string folder, CancellationToken cancellation) =>
-        CallAsync(peer, folder, _ => Task.CompletedTask, cancellation);
+        CallAsync(peer, folder, _ => Task.CompletedTask, Timeout, cancellation);
 
     public async Task SendAsync(
         ReplicaPeer peer, string folder, SnapshotId snapshot, long? label, Func<Stream, Task> write, CancellationToken cancellation)
@@ -26,12 +29,13 @@ internal sealed class SimReplicaPeers(SimDrone caller, DronePorts ports) : IRepl
         DroneProcess? sender = caller.Process;
         using var stream = new SimTransfer(() => caller.Process == sender && !caller.IsCutFromDrones);
         await write(stream);
-        await CallAsync(peer, folder, worker => worker.ReceiveAsync(snapshot, label, stream, CancellationToken.None), cancellation);
+        TimeSpan timeout = stream.Parent is null ? Timeout + wholeCopyTakes : Timeout;
+        await CallAsync(peer, folder, worker => worker.ReceiveAsync(snapshot, label, stream, CancellationToken.None), timeout, cancellation);
     }
 
     /// <summary>Returns the standby's snapshots.</summary>
     private async Task<IReadOnlyList<SnapshotId>> CallAsync(
-        ReplicaPeer peer, string folder, Func<ReplicaWorker, Task> work, CancellationToken cancellation)
+        ReplicaPeer peer, string folder, Func<ReplicaWorker, Task> work, TimeSpan timeout, CancellationToken cancellation)
     {
         async Task<ReplicaReport?> ServeAsync(StandbyVolumes volumes)
         {
@@ -49,7 +53,7 @@ internal sealed class SimReplicaPeers(SimDrone caller, DronePorts ports) : IRepl
         }
 
         bool IsReached(SimDrone standby) => !caller.IsCutFromDrones && !standby.IsCutFromDrones;
-        ReplicaReport? report = await ports.TryCallAsync(peer.Host, IsReached, Timeout, ServeAsync).WaitAsync(cancellation);
+        ReplicaReport? report = await ports.TryCallAsync(peer.Host, IsReached, timeout, ServeAsync).WaitAsync(cancellation);
         return report?.Snapshots ?? throw new IOException("the call has failed");
     }
 }

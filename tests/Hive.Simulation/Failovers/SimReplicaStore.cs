@@ -33,7 +33,11 @@ internal sealed class SimReplicaStore(string folder, SimDrone drone, SimReplicaH
 
     public ReplicaOrder? Order => _image.Order;
 
-    private BigInteger LinkedWrites => _image.Copies[_image.LinkedEpoch!.Value].Writes;
+    private SimFiles LinkedFiles => _image.Copies[_image.LinkedEpoch!.Value];
+
+    private BigInteger LinkedWrites => LinkedFiles.Writes;
+
+    private string[] KeptInImage => [.. _image.Kept.Keys.Where(KeepsInImage)];
 
     public void Save(ReplicaOrder order)
     {
@@ -63,6 +67,7 @@ internal sealed class SimReplicaStore(string folder, SimDrone drone, SimReplicaH
             LinkedEpoch = _image.LinkedEpoch,
             Copies = [.. _image.Copies.Keys.Select(Describe)],
             KeptEpochs = [.. _image.KeptCopies.Keys],
+            KeptInImage = KeptInImage,
             Snapshots = whole,
             Labels = _image.Snapshots
                 .Where(pair => pair.Value.Label is not null)
@@ -80,7 +85,7 @@ internal sealed class SimReplicaStore(string folder, SimDrone drone, SimReplicaH
     public async Task DraftAsync(string name, CancellationToken cancellation)
     {
         await host.WriteAsync(1, cancellation);
-        _image.Snapshots[SnapshotId.Parse(name)!] = new SimSnapshot(LinkedWrites);
+        _image.Snapshots[SnapshotId.Parse(name)!] = new SimSnapshot(LinkedWrites) { IsDamaged = LinkedFiles.IsDamaged };
         world.Replicas!.Drafted(drone, folder, SnapshotId.Parse(name)!, LinkedWrites);
     }
 
@@ -112,6 +117,8 @@ internal sealed class SimReplicaStore(string folder, SimDrone drone, SimReplicaH
     public async Task SendAsync(SnapshotId snapshot, SnapshotId? parent, Stream target, CancellationToken cancellation)
     {
         if (IsLinked) world.Replicas!.Uses(drone, folder, LinkedWrites);
+        if (parent is null && _image.Snapshots[snapshot].IsDamaged) throw new IOException("Input/output error");
+        ((SimTransfer)target).Parent = parent;
         await target.WriteAsync(_image.Snapshots[snapshot].Writes.ToByteArray(), cancellation);
     }
 
@@ -123,8 +130,22 @@ internal sealed class SimReplicaStore(string folder, SimDrone drone, SimReplicaH
         _image.Snapshots[snapshot] = new SimSnapshot(0, IsMarked: world.Plan.Mutant == Mutant.PartialSnapshotCounts, IsPartial: true);
 
         await host.WriteAsync(WritesOfTransfer, cancellation);
-        _image.Snapshots[snapshot] = new SimSnapshot(((SimTransfer)source).Finish(), IsMarked: true, Label: label);
+        var transfer = (SimTransfer)source;
+        if (transfer.Parent is null && world.Copies is { } copies)
+        {
+            copies.NoteWholeCopy(drone);
+            await host.WaitAsync(world.Plan.WholeCopyTakes, cancellation);
+        }
+        bool isDamaged = transfer.Parent is { } parent && _image.Snapshots.GetValueOrDefault(parent)?.IsDamaged == true;
+        _image.Snapshots[snapshot] = new SimSnapshot(transfer.Finish(), IsMarked: true, Label: label) { IsDamaged = isDamaged };
         world.Note($"{drone} has received {snapshot} of {folder}");
+    }
+
+    public async Task<bool> IsSoundAsync(SnapshotId snapshot, CancellationToken cancellation)
+    {
+        bool isDamaged = _image.Snapshots[snapshot].IsDamaged;
+        await host.WaitAsync(world.Plan.WholeCopyTakes / 10, cancellation);
+        return !isDamaged;
     }
 
     public bool IsShortOfRoom() => drone.Disk.Claims.Images.IsShortOfRoom;
@@ -137,12 +158,49 @@ internal sealed class SimReplicaStore(string folder, SimDrone drone, SimReplicaH
 
     public string FilesOf(string draft) => throw new NotSupportedException("backups are not simulated");
 
-    public Task RemoveAsync() => throw new NotSupportedException("the users of this scenario delete no claim");
-
-    private void Keep(SnapshotId snapshot)
+    public Task RemoveAsync()
     {
-        _image.Kept |= _image.Snapshots[snapshot].Writes;
+        foreach (string name in KeptInImage) CopyOut(name);
+        _image.LinkedEpoch = null;
+        _image.Order = null;
+        RemoveImage();
+        return Task.CompletedTask;
+    }
+
+    public bool KeepsInImage(string name) => _image.Kept.GetValueOrDefault(name) is { IsInImage: true };
+
+    public Task CopyOutAsync(string name, CancellationToken cancellation) => throw new NotSupportedException("no pod uses kept files");
+
+    public Task DeleteKeptAsync(string name)
+    {
+        _image.Kept.Remove(name);
+        return Task.CompletedTask;
+    }
+
+    private void Keep(SnapshotId snapshot, string name)
+    {
+        Keep(_image.Snapshots[snapshot].Writes, name);
         _image.Snapshots.Remove(snapshot);
+    }
+
+    private void Keep(BigInteger writes, string name)
+    {
+        SimKeptFiles present = _image.Kept.GetValueOrDefault(name) ?? new SimKeptFiles(0, IsInImage: true);
+        _image.Kept[name] = present with { Writes = present.Writes | writes };
+    }
+
+    private void CopyOut(string name)
+    {
+        if (world.Plan.HasSmallDisks) throw new IOException("the disk lacks room for a copy of its files");
+        _image.Kept[name] = _image.Kept[name] with { IsInImage = false };
+    }
+
+    private void RemoveImage()
+    {
+        foreach (string name in KeptInImage) _image.Kept.Remove(name);
+        _image.Copies.Clear();
+        _image.Snapshots.Clear();
+        _image.Exists = false;
     }
 
     private void Carry(ReplicaStep step)
@@ -151,27 +209,34 @@ internal sealed class SimReplicaStore(string folder, SimDrone drone, SimReplicaH
         {
             case ReplicaStep.Import import:
                 drone.Disk.Claims.Rows.Remove(folder);
-                _image.Copies[import.Epoch] = new SimFiles(0);
+                _image.Copies[import.Epoch] = new SimFiles(_image.Plain?.Writes ?? 0);
+                _image.Plain = null;
                 _image.LinkedEpoch = import.Epoch;
                 _image.Exists = true;
+                break;
+            case ReplicaStep.Export export:
+                drone.Disk.Claims.Rows[folder] = [];
+                _image.Plain = new SimFiles(_image.Copies[export.Epoch].Writes);
+                _image.LinkedEpoch = null;
                 break;
             case ReplicaStep.Promote promote:
                 SimSnapshot start = _image.Snapshots[promote.Snapshot];
                 if (start.IsPartial) world.Fail(new Violation("no-partial-copy-is-promoted", $"{drone} promotes {promote.Snapshot}"));
-                _image.Copies.Add(promote.Epoch, new SimFiles(start.Writes));
+                _image.Copies.Add(promote.Epoch, new SimFiles(start.Writes) { IsDamaged = start.IsDamaged });
                 break;
             case ReplicaStep.KeepCopy keep:
-                if (world.Plan.Mutant != Mutant.FormerCopyIsNotKept) _image.Kept |= _image.Copies[keep.Epoch].Writes;
+                BigInteger writes = world.Plan.Mutant == Mutant.FormerCopyIsNotKept ? 0 : _image.Copies[keep.Epoch].Writes;
+                Keep(writes, StandbyStorage.KeptFolder(folder, keep.Epoch));
                 _image.KeptCopies[keep.Epoch] = _image.Copies[keep.Epoch].Writes;
                 _image.Copies.Remove(keep.Epoch);
                 break;
-            case ReplicaStep.KeepSnapshot keep: Keep(keep.Snapshot); break;
-            case ReplicaStep.KeepFork keep: Keep(keep.Snapshot); break;
-            case ReplicaStep.RemoveImage:
-                _image.Copies.Clear();
-                _image.Snapshots.Clear();
-                _image.Exists = false;
+            case ReplicaStep.CopyOut copy:
+                world.Copies?.CheckCopyOut(drone, Order!.Record);
+                CopyOut(copy.Folder);
                 break;
+            case ReplicaStep.KeepSnapshot keep: Keep(keep.Snapshot, StandbyStorage.KeptFolder(folder, keep.Snapshot.Epoch)); break;
+            case ReplicaStep.KeepFork keep: Keep(keep.Snapshot, StandbyStorage.KeptFolder(folder, keep.Snapshot)); break;
+            case ReplicaStep.RemoveImage: RemoveImage(); break;
             case ReplicaStep.Link link: _image.LinkedEpoch = link.Epoch; break;
             case ReplicaStep.Unlink: _image.LinkedEpoch = null; break;
             case ReplicaStep.DropCopy drop: _image.Copies.Remove(drop.Epoch); break;

@@ -10,6 +10,13 @@ public sealed class OperationSimulationTests
     [Fact]
     public void No_seed_breaks_a_promise_about_operations_on_standby_claims() => RunSeeds(Scenario.Rollbacks, count: 8);
 
+    [Fact]
+    public void No_seed_breaks_a_promise_about_copies() => RunSeeds(Scenario.Copies, count: 12);
+
+    [Fact]
+    public void Claim_is_not_offered_while_its_pod_also_has_a_local_claim() =>
+        Assert.Null(Run.Execute(new RunOptions(43) { Scenario = Scenario.Copies }).Broken);
+
     private static void RunSeeds(Scenario scenario, ulong count)
     {
         for (ulong seed = 1; seed <= count; seed++)

@@ -43,7 +43,7 @@ internal sealed class SimSite(PodsWorld world, OperationLeaders leaders, Operati
                 return await leaders.Folders.DescribeAsync(folder.Name, folder.Node, cancellation);
             case Question.Replica replica:
                 await leaders.Folders.DescribeAsync(replica.Folder, replica.Node, cancellation);
-                return new NodeReplica();
+                return new NodeReplica(world.Names.HolderOf(replica.Node)?.Process?.Standby?.Find(replica.Folder)?.Replica.Report);
             default:
                 throw new NotSupportedException($"{question} is not simulated");
         }

@@ -52,6 +52,9 @@ internal sealed class ReplicaPair : IReplicaPeers, IDisposable
 
     public bool IsStandbyCutOff { get; set; }
 
+    /// <summary>The orders of <see cref="RoundAsync"/> say that the standby has found damaged blocks.</summary>
+    public bool IsStandbyDamaged { get; set; }
+
     public int Calls { get; private set; }
 
     public long LastStreamBytes { get; private set; }
@@ -80,6 +83,13 @@ internal sealed class ReplicaPair : IReplicaPeers, IDisposable
     public async Task RoundAsync()
     {
         var order = new ReplicaOrder(Name, Record, Bytes, new ReplicaPeer(Record.Standby!, "", 0));
+        if (Record.Candidate is { } candidate)
+        {
+            if (!_replicas.ContainsKey(candidate)) Restart(candidate);
+            order = order with { CandidatePeer = new ReplicaPeer(candidate, "", 0) };
+            await new ReplicaRound([(_replicas[candidate], order)], _sites[candidate]).RunAsync(default);
+        }
+        if (IsStandbyDamaged) order = order with { Peer = order.Peer! with { IsDamaged = true } };
         await new ReplicaRound([(Standby, order)], _sites[Record.Standby!]).RunAsync(default);
         _round = new ReplicaRound([(Primary, order)], _sites[Record.Primary]);
         await _round.RunAsync(default);

@@ -11,6 +11,9 @@ internal sealed class BtrfsImage(string home)
     /// <summary>Kernels before 6.11 leave the quota group of each deleted subvolume behind.</summary>
     private const int DeletionsBetweenTidyings = 100;
 
+    /// <summary>How <c>btrfs send</c> reports EIO, in each language.</summary>
+    private const string DamageError = "failed with -5:";
+
     private readonly string _file = Path.Combine(home, "image");
 
     /// <summary>For each subvolume, a snapshot that has all writes which the last mount has replayed.</summary>
@@ -143,6 +146,21 @@ internal sealed class BtrfsImage(string home)
     /// <summary>True if no synced write has reached the subvolume since this snapshot, which must be of the present mount.</summary>
     public bool HaveSameFiles(string snapshot, string subvolume) =>
         BtrfsCalls.LastChangeOf(PathOf(snapshot)) == BtrfsCalls.LastChangeOf(PathOf(subvolume));
+
+    /// <summary>Makes a subvolume read-only, and reads all its files. Returns false if a block is damaged.</summary>
+    public async Task<bool> CanReadAsync(string name, CancellationToken cancellation)
+    {
+        await BtrfsAsync(["property", "set", PathOf(name), "ro", "true"], cancellation);
+        try
+        {
+            await BtrfsPrograms.SendAsync([PathOf(name)], Stream.Null, cancellation);
+            return true;
+        }
+        catch (VolumeException failure) when (failure.Message.Contains(DamageError, StringComparison.Ordinal))
+        {
+            return false;
+        }
+    }
 
     /// <summary>True if a pod has made a subvolume inside this one. A snapshot lacks the files in there.</summary>
     public async Task<bool> HasNestedAsync(string name, CancellationToken cancellation) =>

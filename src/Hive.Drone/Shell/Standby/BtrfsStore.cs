@@ -126,6 +126,21 @@ internal sealed class BtrfsStore : IReplicaStore
         await Disk.ReceiveAsync(snapshot, label, source, DemandRoom, cancellation);
     }
 
+    public async Task<bool> IsSoundAsync(SnapshotId snapshot, CancellationToken cancellation)
+    {
+        // The files of a new subvolume are not in the page cache. It is writable at first, so that no transfer takes it as its parent.
+        await DiscardAsync(ReplicaDisk.CheckName);
+        try
+        {
+            await Image.SnapshotAsync($"{snapshot}", ReplicaDisk.CheckName, isWritable: true, cancellation);
+            return await Image.CanReadAsync(ReplicaDisk.CheckName, cancellation);
+        }
+        finally
+        {
+            await DiscardAsync(ReplicaDisk.CheckName);
+        }
+    }
+
     public bool IsShortOfRoom()
     {
         if (_reclaimedAt is { } at && _clock.GetElapsedTime(at) < ReclaimTime) return false;

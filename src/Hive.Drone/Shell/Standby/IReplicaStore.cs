@@ -64,6 +64,9 @@ internal interface IReplicaStore
     /// <summary>The snapshot is whole and durable when this returns. After a failure, nothing of it counts.</summary>
     Task ReceiveAsync(SnapshotId snapshot, long? label, Stream source, CancellationToken cancellation);
 
+    /// <summary>Reads all files of a snapshot from the disk. Returns false if a block differs from its checksum.</summary>
+    Task<bool> IsSoundAsync(SnapshotId snapshot, CancellationToken cancellation);
+
     /// <summary>True if old snapshots must give way to the application.</summary>
     bool IsShortOfRoom();
 

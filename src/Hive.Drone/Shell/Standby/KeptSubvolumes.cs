@@ -61,7 +61,7 @@ internal sealed class KeptSubvolumes(string volume, BtrfsImage image, ClaimFolde
     private async Task RepairAsync(string name, CancellationToken cancellation)
     {
         if (IsLinked(name) || !Names.Contains(name)) return;
-        bool isCopiedOut = Directory.Exists(folders.FolderOf(name));
+        bool isCopiedOut = DiskCalls.FactsOf(folders.FolderOf(name)) is not null;
         if (isCopiedOut) await image.DeleteAsync(name, cancellation);
         else Link(name);
     }

@@ -10,6 +10,7 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
     private volatile ReplicaReport? _report;
     private volatile ReplicaSender? _sender;
     private volatile CandidateFeed? _feed;
+    private volatile BlockCheck? _check;
 
     /// <summary>The first failure of the running round, and that of the last finished round.</summary>
     private string? _failure, _problem;
@@ -37,7 +38,8 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
             (ReplicaReport? report, ReplicaSender? sender) = (_report, _sender);
             if (report?.Record is not { } record) return report;
             if (record.Primary == site.Node) report = report with { Mount = mount };
-            bool isWell = report is { IsBroken: false, Problem: null };
+            report = report with { IsDamaged = _check?.IsDamaged == true };
+            bool isWell = report is { IsBroken: false, IsDamaged: false, Problem: null };
             if (_feed is { } feed && feed.Serves(record)) report = report with { CandidateProblem = feed.Sender.Problem };
             if (sender?.Serves(record, record.Standby) != true) return report with { IsIdle = isWell && IsPassive(record, report) };
 
@@ -67,6 +69,8 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
     /// <summary>Null unless the record has a candidate.</summary>
     public CandidateFeed? Feed => Order.Record.Candidate is null ? null : _feed ??= new CandidateFeed(Order.Record, store, site);
 
+    private BlockCheck Check => _check ??= new BlockCheck(Order.Folder, store, site);
+
     private ReplicaPlanner Planner => new(site.Node, Order.Record) { Mutant = site.Mutant };
 
     /// <summary>After a boot, the copy may have gone back, or another node may have taken over. A snapshot would stamp it as new.</summary>
@@ -84,6 +88,7 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
         _failure = null;
         Mount.RenewIfEnded(order.Record);
         if (_sender?.Serves(order.Record, order.Record.Standby) == false) _sender = null;
+        if (order.Record.Primary == site.Node) Sender.NoteDamage(order.Peer?.IsDamaged == true && !Check.IsDamaged);
         await ReportFailureAsync(TakeRoleAsync(cancellation), cancellation);
     }
 
@@ -98,6 +103,7 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
         if (_failure is not null && _problem is null) site.Log.ReplicaFails(Order.Folder, _failure);
         _problem = _failure;
         _report = _report! with { Problem = _problem };
+        if (_report is { IsBroken: false, Snapshots: [.., var newest] }) await Check.BeginIfDueAsync(newest);
     }
 
     /// <summary>Awaits a part of the round. Its failure becomes part of the report.</summary>
@@ -173,10 +179,15 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
         _report = null;
         _sender = null;
         _feed = null;
+        _check = null;
     }
 
     /// <summary>Ends the work that reads the image beside the rounds. The next round begins it again.</summary>
-    public Task StopSideWorkAsync() => _feed?.StopAsync() ?? Task.CompletedTask;
+    public async Task StopSideWorkAsync()
+    {
+        if (_feed is { } feed) await feed.StopAsync();
+        if (_check is { } check) await check.StopAsync();
+    }
 
     private async Task EndOutdatedFeedAsync(ReplicaOrder next)
     {
@@ -213,6 +224,7 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
             site.Log.ReplicaChanges(Order.Folder, step);
             await StopSideWorkAsync();
             await store.CarryAsync(step, cancellation);
+            if (step is ReplicaStep.Promote) Check.Hasten();
         }
     }
 
@@ -228,6 +240,7 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
             if (isForRoom || step is not ReplicaStep.DropSnapshot) site.Log.ReplicaChanges(Order.Folder, step);
             if (step is ReplicaStep.RemoveImage) await StopSideWorkAsync();
             await store.CarryAsync(step, cancellation);
+            if (step is ReplicaStep.RemoveImage) _check = null;
             if (isForRoom) await store.ReclaimAsync(cancellation);
         }
     }

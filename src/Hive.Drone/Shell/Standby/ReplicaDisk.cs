@@ -13,6 +13,9 @@ namespace Hive.Drone.Shell;
 /// </summary>
 internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders folders)
 {
+    /// <summary>The subvolume that a check of the blocks reads.</summary>
+    public const string CheckName = Scratch + "check";
+
     private const string Live = "live-", Whole = ".whole", Scratch = "scratch-";
 
     /// <summary>The path that pods use. On the primary it is a link into the image.</summary>
@@ -94,10 +97,14 @@ internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders fo
     {
         await SweepAsync(withScratch: false, cancellation);
         string[] before = image.Names();
+
+        // A check of the blocks may add a subvolume meanwhile.
+        string[] Added() => [.. image.Names().Except(before).Except([CheckName])];
+
         try
         {
             await BtrfsPrograms.ReceiveAsync(image.Root, source, demandRoom, cancellation);
-            bool isExpected = image.Names().Except(before).SequenceEqual([$"{snapshot}"])
+            bool isExpected = Added().SequenceEqual([$"{snapshot}"])
                 && DiskCalls.FactsOf(image.PathOf($"{snapshot}")) is { IsFolder: true }
                 && DiskCalls.FactsOf(FilesOf($"{snapshot}")) is { IsFolder: true };
             if (!isExpected) throw new VolumeException($"the stream is not the snapshot {snapshot} of this volume");
@@ -105,7 +112,7 @@ internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders fo
         }
         catch (Exception failure) when (failure is IOException or OperationCanceledException)
         {
-            foreach (string part in image.Names().Except(before)) await image.DeleteAsync(part, CancellationToken.None);
+            foreach (string part in Added()) await image.DeleteAsync(part, CancellationToken.None);
             throw;
         }
         MarkWhole(snapshot, label);

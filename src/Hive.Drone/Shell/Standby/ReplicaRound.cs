@@ -90,7 +90,8 @@ internal sealed class ReplicaRound(IReadOnlyList<(Replica Replica, ReplicaOrder 
     private async Task<Replica[]> SaveAdmittedAsync(CancellationToken cancellation)
     {
         Replica[] primaries = [.. _replicas.Where(replica => replica.CanProtect)];
-        if (primaries.Length == 0 || AreSaved(primaries)) return primaries;
+        bool needsSnapshot = primaries.Any(replica => replica.Sender.NeedsSnapshot);
+        if (primaries.Length == 0 || (AreSaved(primaries) && !needsSnapshot)) return primaries;
         if (primaries.Any(replica => replica.AwaitsContact)) return [];
 
         Task taking = TakeAsync(primaries, cancellation);

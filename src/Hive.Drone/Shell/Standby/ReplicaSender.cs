@@ -14,8 +14,15 @@ internal sealed class ReplicaSender(StandbyRecord first, string? node, IReplicaS
     private Dictionary<SnapshotId, int> _attempts = [];
     private long _protectedAt = Never;
     private bool _sendsWhole;
+    private Repair _repair;
     private long _notBefore;
     private long _deliveredAt;
+
+    /// <summary>A standby with damaged blocks gets one whole copy. A difference would share those blocks.</summary>
+    private enum Repair { Needless, Due, Tried }
+
+    /// <summary>True if a repair waits for a snapshot that the standby lacks.</summary>
+    public bool NeedsSnapshot => _repair == Repair.Due;
 
     public SnapshotId? Delivered { get; private set; }
 
@@ -36,6 +43,12 @@ internal sealed class ReplicaSender(StandbyRecord first, string? node, IReplicaS
 
     public bool Serves(StandbyRecord record, string? receiver) =>
         record.Epoch == first.Epoch && receiver == node && record.Partners.SequenceEqual(first.Partners);
+
+    public void NoteDamage(bool needsRepair)
+    {
+        if (!needsRepair) _repair = Repair.Needless;
+        else if (_repair == Repair.Needless) _repair = Repair.Due;
+    }
 
     /// <summary>True if the standby has had this snapshot for some time, and a recent round has found no write.</summary>
     public bool IsIdleAt(SnapshotId? current)
@@ -125,7 +138,9 @@ internal sealed class ReplicaSender(StandbyRecord first, string? node, IReplicaS
             Ahead = ReplicaPlanner.FindAhead(own.Snapshots.Last(one => one.Epoch == first.Epoch), own.Snapshots, theirs);
             if (Ahead is { } ahead) return $"it has a snapshot of {ahead.Taken} whose writes {site.Node} lacks";
             if (theirs.Contains(snapshot)) return null;
-            SnapshotId? parent = _sendsWhole ? null : ReplicaPlanner.CommonParent(own.Snapshots, theirs);
+            bool isRepair = _repair == Repair.Due;
+            if (isRepair) _repair = Repair.Tried;
+            SnapshotId? parent = _sendsWhole || isRepair ? null : ReplicaPlanner.CommonParent(own.Snapshots, theirs);
             InTransfer = [snapshot, parent ?? snapshot];
             Task WriteAsync(Stream stream) => store.SendAsync(snapshot, parent, stream, cancellation);
             await site.Peers.SendAsync(peer, folder, snapshot, own.LabelOf(snapshot), WriteAsync, cancellation);

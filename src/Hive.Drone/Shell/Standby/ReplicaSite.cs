@@ -8,6 +8,7 @@ internal sealed record ReplicaSite(string Node, IReplicaHost Host, IReplicaPeers
 {
     private readonly Lock _gate = new();
     private long _lastNumber;
+    private int _longReads;
 
     /// <summary>Returns true if a pod holds the folder with this path, or if that is not known yet.</summary>
     public required Func<string, bool> IsHeld { get; init; }
@@ -16,6 +17,20 @@ internal sealed record ReplicaSite(string Node, IReplicaHost Host, IReplicaPeers
     public Func<long> CountSessions { get; init; } = () => 0;
 
     public StandbyMutant Mutant { get; init; }
+
+    /// <summary>Runs work that reads a whole volume. Does nothing while other such work runs.</summary>
+    public async Task RunAloneAsync(Func<Task> work)
+    {
+        if (Interlocked.Exchange(ref _longReads, 1) == 1) return;
+        try
+        {
+            await work();
+        }
+        finally
+        {
+            Volatile.Write(ref _longReads, 0);
+        }
+    }
 
     /// <summary>Returns a number for snapshots that are taken together. This process gives it to no others.</summary>
     public long NextSnapshotNumber(long above)

@@ -20,7 +20,9 @@ internal sealed class SideTask(TimeProvider clock)
     /// <summary>Returns when the work has ended, or after the timeout.</summary>
     public async Task WaitAsync(TimeSpan timeout, CancellationToken cancellation)
     {
-        if (IsRunning) await Task.WhenAny(_running, Task.Delay(timeout, clock, cancellation));
+        // StopAsync throws a failure of the work.
+        const ConfigureAwaitOptions Quietly = ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext;
+        await _running.WaitAsync(timeout, clock, cancellation).ConfigureAwait(Quietly);
         cancellation.ThrowIfCancellationRequested();
     }
 
