@@ -48,7 +48,7 @@ public sealed record ClassChange(string Namespace, string Claim, bool ToStandby)
     private Decision AwaitLocal(Facts facts, BoundClaim bound)
     {
         if (AwaitOrder(facts, bound, isCarriedOut: bound.Standby?.Change != ToLocal) is { } waiting) return waiting;
-        if (bound.Standby is not null) return Decision.Fail($"a failover has ended the change of {Claim}; repeat this command");
+        if (bound.Standby is not null) return Decision.Fail($"another command or a failover has ended the change of {Claim}");
         return new Decision.Done().Say($"{Claim} has the class local, with no standby and no snapshots");
     }
 

@@ -52,10 +52,14 @@ public sealed class StandbyHandover
         if (record.Candidate is { } candidate) return $"{candidate} has no copy of its claim {claim} yet";
         if (!record.HasCopy) return $"{standby} has no copy of its claim {claim} yet";
         if (record.LateSince is not null) return $"the copy of its claim {claim} on {standby} is not current";
-        if (facts.Find<Node>("", standby) is { } present && IsOpen(present)) return null;
+
+        // A role that may only drain need not list nodes.
+        if (facts.RefusalOf(new Question.AllObjects(KindOf<Node>.Definition, "")) is { Code: OperationRefusal.Forbidden }) return null;
+        string[] open = [.. facts.List<Node>().Where(IsOpen).Select(node => node.Name)];
+        if (open.Contains(standby)) return null;
 
         // The leader is about to choose another node. If there is none, the owner stops all nodes on purpose.
-        bool awaitsCandidate = facts.List<Node>().Any(node => node.Name != record.Primary && IsOpen(node));
+        bool awaitsCandidate = open.Any(node => node != record.Primary);
         return awaitsCandidate ? $"{standby}, the standby of its claim {claim}, takes no pods; uncordon it or wait for another copy" : null;
     }
 

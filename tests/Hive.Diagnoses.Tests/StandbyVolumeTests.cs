@@ -9,6 +9,7 @@ public sealed class StandbyVolumeTests
     private static readonly StandbyRecord Well = StandbyRecord.New("n1", 60, default) with { Standby = "n2" };
 
     private readonly World _world = new();
+    private QueenFacts[] _queens = [];
 
     [Fact]
     public void Failover_that_waits_names_its_command()
@@ -17,6 +18,34 @@ public sealed class StandbyVolumeTests
 
         Assert.Equal(("standby-waits", Severity.Failure), (found.Rule, found.Severity));
         Assert.Matches("hive volume failover c -n .* --to n2", found.Remedy);
+    }
+
+    [Fact]
+    public void Forgotten_pod_that_blocks_a_failover_is_named_in_the_remedy()
+    {
+        _world.Put("{kind: Pod, metadata: {name: p}, spec: {nodeName: n1, volumes: [{name: v, persistentVolumeClaim: {claimName: c}}]}}");
+
+        IEnumerable<Diagnosis> found = Why(Well with { Problem = new("the pod p has no controller", StopsPods: true) });
+
+        Assert.Matches("hive delete pod p -n .* --grace-period 0s", found.First(one => one.Rule == "standby-waits").Remedy);
+    }
+
+    [Theory]
+    [InlineData("10.0.0.1", 1, true)]
+    [InlineData("10.0.0.1", 3, false)]
+    [InlineData("10.0.0.3", 1, false)]
+    public void Queen_on_the_primary_is_a_warning_if_the_majority_needs_it(string host, int count, bool warns)
+    {
+        foreach (int number in (int[])[1, 2])
+        {
+            _world.Put($$"""
+                {kind: Node, metadata: {name: n{{number}} },
+                  status: {conditions: [{type: Ready, status: 'True'}], addresses: [{type: InternalIP, address: 10.0.0.{{number}} }]} }
+                """);
+        }
+        _queens = [.. Enumerable.Range(0, count).Select(number => new QueenFacts($"q{number}", $"https://{host}:2379", "follower", []))];
+
+        Assert.Equal(warns, Why(Well).Any(one => one.Rule == "standby-late"));
     }
 
     [Fact]
@@ -118,6 +147,7 @@ public sealed class StandbyVolumeTests
                   {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [n1]}]}]} } } }
             """);
         var volumes = new VolumeFacts { Folders = folders.ToLookup(folder => folder.Name) };
-        return Diagnoser.Examine(new ClusterView(_world, _world.Now) { Facts = new() { Volumes = volumes } }, _world).Diagnoses;
+        var facts = new ClusterFacts { Volumes = volumes, Queens = _queens };
+        return Diagnoser.Examine(new ClusterView(_world, _world.Now) { Facts = facts }, _world).Diagnoses;
     }
 }

@@ -24,7 +24,8 @@ public sealed class RaceRuleTests
         @"Task\.Delay\((?!Timeout\.Infinite)|Thread\.Sleep\(", "Wait for the state itself, with Poll.UntilAsync.",
         // A slow disk, a slow write, or the length of a fault.
         "Hive.Api.Tests/Hosting/LocalQueen.cs", "Hive.Queen.Tests/SlowDiskTests.cs", "Hive.EndToEnd/Outages/Suite/Rounds.cs",
-        "Hive.EndToEnd/Outages/Suite/Scene.cs",
+        "Hive.EndToEnd/Outages/Suite/Scene.cs", "Hive.EndToEnd/Failovers/SecondFaults/FaultPair.cs",
+        "Hive.EndToEnd/Failovers/SecondFaults/RollingReboot.cs",
         // Their clock is simulated.
         "Hive.Simulation/Pods/Drones/SimLink.cs", "Hive.Simulation/Pods/Drones/SimMachine.cs",
         "Hive.Simulation/Failovers/SimReplicaHost.cs",

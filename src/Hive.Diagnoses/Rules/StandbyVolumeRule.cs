@@ -16,7 +16,7 @@ internal static class StandbyVolumeRule
         {
             if (pod.Space.Find<PersistentVolumeClaim>(name) is not { } claim) continue;
             if (StandbyStorage.RecordOf(VolumeOf(pod.Cluster, claim)) is not { } record) continue;
-            if (record.Problem is { StopsPods: true } problem) return Unusable(pod.Cluster, claim, record, problem);
+            if (record.Problem is { StopsPods: true } problem) return Unusable(pod.Space, claim, record, problem);
             bool isPrimaryRemoved = pod.Cluster.Lacks<Node>("", record.Primary);
             if (isPrimaryRemoved && record.Standby is not null) return AwaitsFence(claim, record);
         }
@@ -32,9 +32,13 @@ internal static class StandbyVolumeRule
             ObjectName name = cluster.NameOf(claim);
             if (record.Problem is { StopsPods: true } outage && !space.Found.HasRoot(name))
             {
-                yield return new Trouble(name, "cannot be used", Unusable(cluster, claim, record, outage));
+                yield return new Trouble(name, "cannot be used", Unusable(space, claim, record, outage));
             }
             if (record.Problem is { StopsPods: false } risk) yield return new Trouble(name, "is not protected", Unprotected(claim, risk));
+            if (record.Problem is null && FindNeededQueen(cluster, claim, record) is { } queen)
+            {
+                yield return new Trouble(name, "is not protected", queen);
+            }
             if (FindInterruptedRollback(cluster, claim, record) is { } rollback)
             {
                 yield return new Trouble(name, "has not gone back with its objects", rollback);
@@ -57,20 +61,50 @@ internal static class StandbyVolumeRule
     private static PersistentVolume? VolumeOf(ClusterView cluster, PersistentVolumeClaim claim) =>
         claim.Status.Phase == PersistentVolumeClaimPhase.Bound ? cluster.VolumeOfBound(claim) : null;
 
-    private static Finding Unusable(ClusterView cluster, PersistentVolumeClaim claim, StandbyRecord record, StandbyProblem problem)
+    private static Finding Unusable(NamespaceView space, PersistentVolumeClaim claim, StandbyRecord record, StandbyProblem problem)
     {
         string other = record.Setback is null ? "Bring the node back." : "Bring back a node or a disk with a newer copy, if there is one.";
         string remedy = problem.Offer is { } node
             ? $"{other} Or accept that loss: "
                 + ShellCommand.Of($"hive volume failover {claim.Name} -n {claim.Namespace} --to {node}")
-            : "Repair the node, or bring it back. If all copies are lost, `hive backup restore node` loads the backup.";
+            : AdviseWithoutOffer(space, claim, record);
         return new Finding("standby-waits", $"claim {claim.Name} waits: {Words.Quote(problem.Text, LongestProblem)}", remedy)
         {
             Key = claim.Name,
-            Root = cluster.NameOf(claim),
+            Root = space.Cluster.NameOf(claim),
             Would = $"wait for claim {claim.Name}",
         };
     }
+
+    private static string AdviseWithoutOffer(NamespaceView space, PersistentVolumeClaim claim, StandbyRecord record)
+    {
+        bool HoldsVolume(Pod pod) => pod.Spec.NodeName == record.Primary && OwnerFacts.ControllerOf(pod) is null;
+
+        if (space.PodsUsing(claim.Name).FirstOrDefault(HoldsVolume) is not { } bare)
+        {
+            return "Repair the node, or bring it back. If all copies are lost, `hive backup restore node` loads the backup.";
+        }
+        string delete = ShellCommand.Cite($"hive delete pod {bare.Name} -n {claim.Namespace} --grace-period 0s");
+        return $"Bring the node back. Or make sure that the pod does not run, and let the failover go on with {delete}.";
+    }
+
+    /// <summary>Only the queens can order a failover. Returns null if they keep their majority without the primary's machine.</summary>
+    private static Finding? FindNeededQueen(ClusterView cluster, PersistentVolumeClaim claim, StandbyRecord record)
+    {
+        if (record.Standby is null || cluster.Facts.Queens.Count > 2) return null;
+        string? host = AddressOf(cluster, record.Primary);
+
+        // A trial has all its members on one machine.
+        if (host is null || host == AddressOf(cluster, record.Standby)) return null;
+        bool IsOnHost(QueenFacts queen) => Uri.TryCreate(queen.Address, UriKind.Absolute, out Uri? url) && url.IdnHost == host;
+        if (cluster.Facts.Queens.FirstOrDefault(IsOnHost) is not { } needed) return null;
+
+        string cause = $"claim {claim.Name} cannot fail over from {record.Primary}, because that machine also runs {needed.Name}";
+        return new Finding("standby-late", cause, "Run three queens on three machines.") { Severity = Severity.Warning };
+    }
+
+    private static string? AddressOf(ClusterView cluster, string node) =>
+        cluster.Find<Node>("", node)?.Status.Addresses.FirstOrDefault(address => address.Type == "InternalIP")?.Address;
 
     private static Finding AwaitsFence(PersistentVolumeClaim claim, StandbyRecord record) => new(
         "standby-waits",
@@ -79,7 +113,7 @@ internal static class StandbyVolumeRule
 
     private static Finding Unprotected(PersistentVolumeClaim claim, StandbyProblem problem)
     {
-        const string Remedy = "Remove the cause, or add a node with btrfs-progs and room. Hive replaces a failed standby after a minute.";
+        const string Remedy = "Remove the cause, or add a node with btrfs-progs and room. Hive replaces a standby that stays away.";
         string cause = $"claim {claim.Name} may not survive its node: {Words.Quote(problem.Text, LongestProblem)}";
 
         // The deadline is the end of the loss that its class allows.

@@ -24,8 +24,7 @@ internal sealed class FailoverRun(BedContext context)
         await step.RunAsync(Shop);
         StandbyRecord after = await Shop.SettleAsync();
 
-        TimeSpan[] served = [start, .. Visitor.Since(start).Where(visit => visit.Ok).Select(visit => visit.At)];
-        double outage = served.Zip(served.Skip(1), (one, next) => (next - one).TotalSeconds).Max();
+        double outage = Visitor.LongestPauseSince(start).TotalSeconds;
         Visit[] lost = await Audit.TakeLostAsync();
         double loss = lost.Length == 0 ? 0 : (lost[^1].At - lost[0].At).TotalSeconds;
         string cost = $"{step.Name}: no order for {outage:0.0} s; {lost.Length} orders of {loss:0.0} s are lost";

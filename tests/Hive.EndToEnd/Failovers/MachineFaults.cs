@@ -23,10 +23,11 @@ internal static class MachineFaults
     public static Task SufferAsync(StandbyShop shop, Machine machine, Trouble trouble) =>
         machine.SufferAsync(trouble, () => UntilHandledAsync(shop, machine), Parts.Drone);
 
-    public static Task ShutDownAsync(StandbyShop shop)
+    public static Task ShutDownAsync(StandbyShop shop) => ShutDownAsync(shop.Primary, shop.UntilMovedAsync);
+
+    public static Task ShutDownAsync(Machine machine, Func<Task> whileOff)
     {
-        Machine machine = shop.Primary;
-        Task PowerOffAsync() => machine.SufferAsync(Trouble.PowerOff, shop.UntilMovedAsync);
+        Task PowerOffAsync() => machine.SufferAsync(Trouble.PowerOff, whileOff);
         Task StopQueenAsync() => machine.SufferAsync(Trouble.QueenStopped, PowerOffAsync);
         return machine.SufferAsync(Trouble.ShuttingDown, () => machine.SufferAsync(Trouble.DroneStopped, StopQueenAsync));
     }

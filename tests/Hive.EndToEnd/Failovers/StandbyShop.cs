@@ -81,7 +81,8 @@ internal sealed class StandbyShop(Owner owner, Visitor visitor, CancellationToke
     }
 
     public Task<StandbyRecord> UntilProtectedAsync(string claim) => UntilRecordAsync(
-        record => record is { IsStarted: true, HasCopy: true, LateSince: null, Change: null, Problem: null, Retired: [] }, claim);
+        record => record is { IsStarted: true, HasCopy: true, LateSince: null, Change: null, Problem: null, Candidate: null, Retired: [] },
+        claim);
 
     public Task UntilServingAsync() => UntilAsync(async () => (await visitor.NextAsync(6)).FirstOrDefault(visit => !visit.Ok)?.Text);
 
@@ -114,6 +115,26 @@ internal sealed class StandbyShop(Owner owner, Visitor visitor, CancellationToke
         Primary = MachineOf(record.Primary);
         Standby = MachineOf(record.Standby);
         return record;
+    }
+
+    /// <summary>After a reboot, the API shows the pods of the former boot as ready until its session has expired.</summary>
+    public async Task<StandbyRecord> SettleAfterRebootsAsync()
+    {
+        await SettleAsync();
+        foreach (Machine machine in owner.Rack.Machines)
+        {
+            string boot = (await machine.RunAsync("cat /proc/sys/kernel/random/boot_id")).Must().Output.Trim();
+            await UntilAsync(() => FindFormerBootAsync(machine, boot));
+        }
+        await UntilServingAsync();
+        return await SettleAsync();
+    }
+
+    private async Task<string?> FindFormerBootAsync(Machine machine, string boot)
+    {
+        JsonNode? node = await owner.Rack.View.GetAsync($"/api/v1/nodes/{machine.Node}");
+        string shown = $"{node?["status"]?["nodeInfo"]?["bootID"]}";
+        return shown.StartsWith(boot, StringComparison.Ordinal) ? null : $"{machine.Node} shows the boot {shown}, and not {boot}";
     }
 
     /// <summary>Runs a script in a pod that has the claim at <c>/data</c>, and its folder <c>sub</c> at <c>/sub</c>.</summary>

@@ -40,6 +40,13 @@ internal sealed class Visitor : IAsyncDisposable
 
     public Visit[] Since(TimeSpan time) => [.. _visits.Where(visit => visit.At >= time)];
 
+    /// <summary>The longest time between two successful orders.</summary>
+    public TimeSpan LongestPauseSince(TimeSpan start)
+    {
+        TimeSpan[] served = [start, .. Since(start).Where(visit => visit.Ok).Select(visit => visit.At)];
+        return served.Zip(served.Skip(1), (one, next) => next - one).Max();
+    }
+
     /// <summary>Waits for visits that begin from now on.</summary>
     public async Task<Visit[]> NextAsync(int count)
     {

@@ -65,6 +65,20 @@ internal sealed class Caretaker(PodsWorld world, DatabaseOwner owner, OperationL
 
     public Task DemandWellAsync() => DemandAsync(() => IsWell, "volumes-recover");
 
+    /// <summary>Under faults, a whole copy may never end.</summary>
+    public Task AwaitWellAsync() => UntilAsync(() => IsWell);
+
+    /// <summary>A node whose disk was full may keep files only after their record has expired. Hive lists them, and they stay.</summary>
+    public async Task RemoveLeftBehindAsync()
+    {
+        foreach (SimDrone drone in world.Drones)
+        {
+            string[] kept = [.. drone.Disk.Claims.Images.ByFolder.Values.SelectMany(image => image.Kept.Keys)];
+            IEnumerable<string> recorded = world.Copies!.Deleted.Where(one => one.Node == drone.Name).Select(one => one.Folder);
+            foreach (string folder in kept.Except(recorded).ToArray()) await world.Copies.TryRemoveAsync(drone, folder);
+        }
+    }
+
     /// <summary>Deletes the database for good. In the end, no disk has anything of it.</summary>
     public async Task DeleteAsync()
     {
@@ -72,9 +86,7 @@ internal sealed class Caretaker(PodsWorld world, DatabaseOwner owner, OperationL
         await DemandAsync(() => owner.Volumes is [] && world.Copies!.Deleted is [], "deleted-files-go");
         foreach (SimDrone drone in world.Drones)
         {
-            // Kept files that never had their time stay, and without room for a plain copy they need their image.
-            static bool IsNeedless(SimImage image) => image.Exists && !image.Kept.Values.Any(kept => kept.IsInImage);
-            bool hasFiles = drone.Disk.Claims.Images.ByFolder.Values.Any(IsNeedless);
+            bool hasFiles = drone.Disk.Claims.Images.ByFolder.Values.Any(image => image.Exists);
             Violation.Unless(!hasFiles, "deleted-files-go", () => $"{drone} still has an image");
         }
     }
@@ -136,7 +148,8 @@ internal sealed class Caretaker(PodsWorld world, DatabaseOwner owner, OperationL
 
     private async Task RunAsync(Workflow workflow)
     {
-        var begun = await leaders.Desk.BeginAsync(new OperationRequest(workflow), leaders.Accounts.Present, _ => true, CancellationToken.None);
+        var request = new OperationRequest(workflow);
+        var begun = await leaders.Desk.BeginAsync(request, leaders.Accounts.Present, _ => true, CancellationToken.None);
         world.Note($"user: {workflow.Describe()} {begun.Error?.Message}");
         await world.Time.After(Poll);
         await UntilAsync(() => leaders.Checker.Running is []);

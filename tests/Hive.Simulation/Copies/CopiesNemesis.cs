@@ -31,7 +31,10 @@ internal sealed class CopiesNemesis(PodsWorld world, SimRandom random)
         world.Note($"nemesis: damages {folder} on {drone}");
         SimImage image = drone.Disk.Claims.Images.ByFolder[folder];
         foreach (SimFiles files in image.Copies.Values) files.IsDamaged = true;
-        foreach ((SnapshotId id, SimSnapshot snapshot) in image.Snapshots.ToArray()) image.Snapshots[id] = snapshot with { IsDamaged = true };
+        foreach ((SnapshotId id, SimSnapshot snapshot) in image.Snapshots.ToArray())
+        {
+            image.Snapshots[id] = snapshot with { IsDamaged = true };
+        }
         drone.PowerOff();
         world.Timeline.After(TimeSpan.FromSeconds(1), drone.Start);
     }

@@ -113,8 +113,8 @@ internal sealed class CopiesRun : IRun
         }
         if (_course == Course.Damage)
         {
-            await _caretaker.DemandWellAsync();
-            _longFaults.Damage(_owner.Records[0], LocalStorage.FolderOf(_owner.Volumes[0])!);
+            await _caretaker.AwaitWellAsync();
+            if (_caretaker.IsWell) _longFaults.Damage(_owner.Records[0], LocalStorage.FolderOf(_owner.Volumes[0])!);
         }
         _longFaults.Start();
         _timeline.After(_world.Plan.Length, Heal);
@@ -122,6 +122,7 @@ internal sealed class CopiesRun : IRun
         for (int check = 0; check < 2; check++)
         {
             await _world.Time.After(ChecksTake);
+            await _caretaker.RemoveLeftBehindAsync();
             await _caretaker.DemandWellAsync();
         }
         foreach (PersistentVolume volume in _owner.Volumes) CheckBlocks(volume);

@@ -12,7 +12,7 @@ namespace Hive.Simulation.Copies;
 [Flags]
 internal enum Expectations { None = 0, ShortPauses = 1, NoWholeCopy = 2, CurrentCopy = 4 }
 
-/// <summary>Checks what planned work costs, and when Hive deletes files. <see cref="ReplicaChecker"/> checks that the others stay.</summary>
+/// <summary>Checks what planned work costs, and when Hive deletes files. <see cref="ReplicaChecker"/> checks the data.</summary>
 internal sealed class CopyChecker(PodsWorld world)
 {
     /// <summary>The setting <c>keepDeletedVolumes</c>.</summary>
@@ -67,12 +67,17 @@ internal sealed class CopyChecker(PodsWorld world)
     }
 
     /// <summary>Does what a drone does when the leader removes an expired volume. Returns the drone's refusal, or null.</summary>
-    public async Task<string?> TryRemoveAsync(SimDrone drone, string folder)
+    public Task<string?> TryExpireAsync(SimDrone drone, string folder)
     {
         TimeSpan offered = _offeredFor.GetValueOrDefault(folder);
         Violation.Unless(offered >= Keep - Tolerance, "files-get-their-time", () => $"{folder} was offered for only {offered}");
         Removals++;
+        return TryRemoveAsync(drone, folder);
+    }
 
+    /// <summary>Returns the drone's refusal, or null.</summary>
+    public async Task<string?> TryRemoveAsync(SimDrone drone, string folder)
+    {
         Dictionary<string, SimImage> images = drone.Disk.Claims.Images.ByFolder;
         foreach ((string volume, SimImage image) in images)
         {
@@ -118,7 +123,9 @@ internal sealed class CopyChecker(PodsWorld world)
     /// <summary>The writes that only kept files have. They must outlive their volume.</summary>
     private BigInteger KeptWritesOf(string volume)
     {
-        IEnumerable<SimImage> images = world.Drones.Select(drone => drone.Disk.Claims.Images.ByFolder.GetValueOrDefault(volume)).OfType<SimImage>();
+        IEnumerable<SimImage> images = world.Drones
+            .Select(drone => drone.Disk.Claims.Images.ByFolder.GetValueOrDefault(volume))
+            .OfType<SimImage>();
         return images.Aggregate(BigInteger.Zero, (all, image) => all | image.KeptWrites) & ~world.Replicas!.LedgerOf(volume).Seen;
     }
 

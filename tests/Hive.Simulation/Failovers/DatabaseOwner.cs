@@ -47,7 +47,10 @@ internal sealed class DatabaseOwner(PodsWorld world, SimRandom random)
         while (world.Witness.View.Find<Deployment>(Space, Name) is not null) await DeleteAsync<Deployment>(Name);
         foreach (string claim in _claims)
         {
-            while (world.Witness.View.Find<PersistentVolumeClaim>(Space, claim) is not null) await DeleteAsync<PersistentVolumeClaim>(claim);
+            while (world.Witness.View.Find<PersistentVolumeClaim>(Space, claim) is not null)
+            {
+                await DeleteAsync<PersistentVolumeClaim>(claim);
+            }
         }
     }
 

@@ -30,7 +30,8 @@ internal sealed class SimReplicaPeers(SimDrone caller, DronePorts ports, TimeSpa
         using var stream = new SimTransfer(() => caller.Process == sender && !caller.IsCutFromDrones);
         await write(stream);
         TimeSpan timeout = stream.Parent is null ? Timeout + wholeCopyTakes : Timeout;
-        await CallAsync(peer, folder, worker => worker.ReceiveAsync(snapshot, label, stream, CancellationToken.None), timeout, cancellation);
+        await CallAsync(
+            peer, folder, worker => worker.ReceiveAsync(snapshot, label, stream, CancellationToken.None), timeout, cancellation);
     }
 
     /// <summary>Returns the standby's snapshots.</summary>

@@ -60,11 +60,18 @@ public sealed class StandbyDrainTests : HttpMessageHandler
     }
 
     [Theory]
-    [InlineData(false, "n2 has no copy of its claim orders yet")]
-    [InlineData(true, "evict")]
-    public async Task Drain_evicts_a_pod_only_when_its_standby_has_a_copy(bool hasCopy, string expected)
+    [InlineData(false, null, "n2 has no copy of its claim orders yet")]
+    [InlineData(true, null, "evict")]
+    [InlineData(true, "n2", "evict")]
+    [InlineData(true, "n3", "n2, the standby of its claim orders, takes no pods")]
+    public async Task Drain_evicts_a_pod_only_when_its_standby_has_a_copy(bool hasCopy, string? openNode, string expected)
     {
         AddUsedVolume("n2", hasCopy);
+        if (openNode is not null)
+        {
+            _answers["nodes"] = Parse("{'items':[{'metadata':{'name':'" + openNode + "','labels':{'" + StandbyStorage.NodeLabel
+                + "':'true'}},'status':{'conditions':[{'type':'Ready','status':'True'}]}}]}");
+        }
         _answers["pods"] = Parse("{'items':[{'metadata':{'namespace':'shop','name':'db'},"
             + "'spec':{'nodeName':'n1','volumes':[{'name':'v','persistentVolumeClaim':{'claimName':'orders'}}]},"
             + "'status':{'phase':'Running','conditions':[{'type':'Ready','status':'True'}]}}]}");

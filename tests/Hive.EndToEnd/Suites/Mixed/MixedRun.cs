@@ -35,7 +35,7 @@ internal sealed class MixedRun(BedContext context, Action<string> noteDisturbanc
         TimeSpan start = Period.Now;
         await (round.Moves is [var only] ? StepOf(only).MixAsync(TurnOf(only, isAlone: true)) : OverlapAsync(round));
 
-        StandbyRecord after = await SettleAfterRebootsAsync();
+        StandbyRecord after = await Shop.SettleAfterRebootsAsync();
         await Shop.UntilAsync(async () => await Visitor.FindWrongAnswerAsync(Owner.ExpectedAnswer) ?? await FindRedDiagnosisAsync());
         CheckVisits(round, Visitor.Since(start));
         await CheckOrdersAsync(round, before, after);
@@ -77,7 +77,7 @@ internal sealed class MixedRun(BedContext context, Action<string> noteDisturbanc
             await Shop.UntilAsync(Rack.View.QueensProblemAsync);
             await Owner.UncordonAllAsync();
             await Shop.UntilAsync(Rack.View.NodesProblemAsync);
-            await StepOf(disturbed).RepeatAloneAsync(TurnOf(disturbed, isAlone: true), SettleAfterRebootsAsync);
+            await StepOf(disturbed).RepeatAloneAsync(TurnOf(disturbed, isAlone: true), Shop.SettleAfterRebootsAsync);
         }
     }
 
@@ -95,26 +95,6 @@ internal sealed class MixedRun(BedContext context, Action<string> noteDisturbanc
             noteDisturbance($"disturbed in {round}: {move}: {failure.Message.Split('\n')[0]}");
             return move;
         }
-    }
-
-    /// <summary>After a reboot, the API shows the pods of the former boot as ready until its session has expired.</summary>
-    private async Task<StandbyRecord> SettleAfterRebootsAsync()
-    {
-        await Shop.SettleAsync();
-        foreach (Machine machine in Rack.Machines)
-        {
-            string boot = (await machine.RunAsync("cat /proc/sys/kernel/random/boot_id")).Must().Output.Trim();
-            await Shop.UntilAsync(() => FindFormerBootAsync(machine, boot));
-        }
-        await Shop.UntilServingAsync();
-        return await Shop.SettleAsync();
-    }
-
-    private async Task<string?> FindFormerBootAsync(Machine machine, string boot)
-    {
-        JsonNode? node = await Rack.View.GetAsync($"/api/v1/nodes/{machine.Node}");
-        string shown = $"{node?["status"]?["nodeInfo"]?["bootID"]}";
-        return shown.StartsWith(boot, StringComparison.Ordinal) ? null : $"{machine.Node} shows the boot {shown}, and not {boot}";
     }
 
     private async Task<string?> FindRedDiagnosisAsync()
