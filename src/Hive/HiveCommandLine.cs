@@ -139,6 +139,7 @@ internal static class HiveCommandLine
         if (EtcdCommand.FlagsIn(words) is { } flags) return await EtcdCommand.RunAsync(flags);
         RootCommand root = Create();
         if (words.Length == 0) words = ["--help"];
+        words = WithNamespaceLast(words);
         ParseResult parsed = root.Parse(words);
         if (parsed.Action is not GroupedHelp && parsed.Errors.Count == 0 && FindUnknownOption(parsed, words) is { } unknown)
         {
@@ -162,6 +163,23 @@ internal static class HiveCommandLine
         {
             ProcessTerminationTimeout = Lifetime.Supervised ? null : TimeSpan.FromSeconds(60),
         });
+    }
+
+    /// <summary>Moves a leading namespace behind the command, because users of kubectl type <c>-n shop get pods</c>.</summary>
+    internal static string[] WithNamespaceLast(string[] words)
+    {
+        static string NameOf(string word) => word.Split('=')[0];
+        static int LengthOf(string option) => option.Contains('=', StringComparison.Ordinal) ? 1 : 2;
+
+        string[] ofCluster = [ClusterChoice.Profile.Name, ClusterChoice.Kubeconfig.Name, ClusterChoice.Context.Name];
+        int start = 0;
+        while (start < words.Length && ofCluster.Contains(NameOf(words[start]))) start += LengthOf(words[start]);
+        if (start >= words.Length || NameOf(words[start]) is not ("-n" or "--namespace")) return words;
+
+        int rest = start + LengthOf(words[start]);
+        if (rest >= words.Length) return words;
+        int end = Array.IndexOf(words, "--", rest) is >= 0 and var dashes ? dashes : words.Length;
+        return [.. words[..start], .. words[rest..end], .. words[start..rest], .. words[end..]];
     }
 
     private static string HelpFor(ParseResult parsed) =>

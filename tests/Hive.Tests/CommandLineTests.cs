@@ -30,6 +30,15 @@ public sealed class CommandLineTests(SmallCluster small) : IClassFixture<SmallCl
         """;
 
     [Theory]
+    [InlineData("-n shop get pods", "get pods -n shop")]
+    [InlineData("--namespace=shop exec web -- ls -n", "exec web --namespace=shop -- ls -n")]
+    [InlineData("--context a -n shop get pods", "--context a get pods -n shop")]
+    [InlineData("get -n shop pods", "get -n shop pods")]
+    [InlineData("-n shop", "-n shop")]
+    public void Namespace_may_stand_before_the_command(string typed, string parsed) =>
+        Assert.Equal(parsed.Split(' '), HiveCommandLine.WithNamespaceLast(typed.Split(' ')));
+
+    [Theory]
     [InlineData("get", "pods", "--nosuch")]
     [InlineData("get")]
     [InlineData("nosuch")]
