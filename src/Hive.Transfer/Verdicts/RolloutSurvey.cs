@@ -42,9 +42,11 @@ internal sealed class RolloutSurvey(KubernetesClient client, WaitGoal goal, IRep
     /// <summary>Reports a state if it differs from the last one that was shown.</summary>
     public void Show(RolloutState state)
     {
-        bool isNew = _shown.GetValueOrDefault(state.Target, "") != state.Text;
+        // The text of a trouble has its duration, which changes each second.
+        string shape = state.Stage == RolloutStage.Hindered ? string.Concat(state.Text.Where(one => !char.IsAsciiDigit(one))) : state.Text;
+        bool isNew = _shown.GetValueOrDefault(state.Target, "") != shape;
         if (isNew) reporter.Say($"{state.Target}: {(state.Text.Length > 0 ? state.Text : "is ready")}");
-        _shown[state.Target] = state.Text;
+        _shown[state.Target] = shape;
     }
 
     /// <summary>Returns a state for each target, and for each Service that leads to their pods.</summary>
