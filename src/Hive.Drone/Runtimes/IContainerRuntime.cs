@@ -144,6 +144,9 @@ public interface IContainerRuntime : IImageSource, IFeatureSource, IAsyncDisposa
     /// <exception cref="RuntimeUnavailableException">The engine does not answer.</exception>
     Task<ContainerPaths?> FindPathsAsync(string runtimeId, CancellationToken cancellation);
 
+    /// <summary>Returns null if the container's root is not mounted where the drone can see it.</summary>
+    ContainerRoot? FindRoot(string runtimeId) => null;
+
     /// <summary>Returns when something may have changed, or after the time-out.</summary>
     Task WaitForChangeAsync(TimeSpan timeout, CancellationToken cancellation);
 

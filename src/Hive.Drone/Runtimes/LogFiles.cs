@@ -11,7 +11,7 @@ namespace Hive.Drone.Runtimes;
 /// </summary>
 internal static class LogFiles
 {
-    private const int LongestLine = 64 << 10;
+    private const int LongestLine = 64 << 10, EndBytes = 256 << 10;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly Durability Rotation = Durability.Cache("the lines of a log are not synced either");
 
@@ -60,11 +60,27 @@ internal static class LogFiles
     public static async IAsyncEnumerable<LogLine> ReadAsync(string path, bool follow, int? tailLines, Func<bool> hasEnded,
         [EnumeratorCancellation] CancellationToken cancellation)
     {
+        if (!follow && tailLines is { } count && await TryReadEndAsync(path, count, cancellation) is { } end)
+        {
+            foreach (LogLine line in end) yield return line;
+            yield break;
+        }
         long skip = tailLines is { } wanted ? await CountAsync(path, cancellation) - wanted : 0;
         await foreach (LogLine line in ReadAsync(path, follow, hasEnded, cancellation))
         {
             if (skip-- <= 0) yield return line;
         }
+    }
+
+    /// <summary>Reads the last lines from the end of a large file. Returns null if that end has too few.</summary>
+    private static async Task<LogLine[]?> TryReadEndAsync(string path, int count, CancellationToken cancellation)
+    {
+        await using FileStream? file = TryOpen(path);
+        if (file is null || file.Length <= EndBytes) return null;
+        file.Seek(-EndBytes, SeekOrigin.End);
+        List<LogLine> lines = await LinesAsync(file, () => true, cancellation).ToListAsync(cancellation);
+        // The first line may be the rest of another one.
+        return lines.Count > count ? [.. lines.TakeLast(count)] : null;
     }
 
     private static async IAsyncEnumerable<LogLine> ReadAsync(string path, bool follow, Func<bool> hasEnded,

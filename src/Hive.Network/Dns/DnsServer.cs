@@ -212,6 +212,7 @@ internal sealed class DnsServer : IAsyncDisposable
         if (!mayWait) return null;
         byte[]? response = await _upstream.AskAsync(request, query, tcp, party, _stop.Token);
         DnsAnswer? node = response is null || DnsMessage.CodeOf(response) != DnsCode.Ok ? names.FindNode(query.Question) : null;
+        if (node is null) _upstream.Failures.Count(asker, query.Question, response is null ? null : DnsMessage.CodeOf(response));
         if (node is null && response is not null) return response;
         return DnsMessage.Write(request, query, node ?? Failure, zone, limit);
     }

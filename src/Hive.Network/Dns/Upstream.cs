@@ -43,6 +43,10 @@ internal sealed class Upstream(Func<IPEndPoint[]> servers, TimeProvider clock)
     /// <summary>The servers of the cluster's settings. After a change, no earlier response is used.</summary>
     public ImmutableArray<DnsForwarder> Forwarders { get; set; } = [];
 
+    public NameServerOutages Outages { get; } = new(clock);
+
+    public FailedLookups Failures { get; } = new(clock);
+
     /// <summary>The DNS servers in resolv.conf.</summary>
     /// <param name="self">The address that pods use for DNS. It is left out, even if the file contains it.</param>
     public static IPEndPoint[] ServersOfMachine(IPAddress self)
@@ -96,8 +100,11 @@ internal sealed class Upstream(Func<IPEndPoint[]> servers, TimeProvider clock)
                 if (!_silent.TryGetValue((silent, tcp), out Task? test) || !test.IsCompleted) continue;
                 _silent.TryUpdate((silent, tcp), AskServerAsync(silent, request, tcp, CancellationToken.None), test);
             }
+            Outages.Count(chosen, isAnswered: true);
             return response;
         }
+        // Many servers take only UDP.
+        if (!tcp) Outages.Count(chosen, isAnswered: failure is not null);
         return failure;
     }
 

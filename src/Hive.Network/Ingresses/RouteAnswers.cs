@@ -64,6 +64,7 @@ internal sealed class RouteAnswers(TimeProvider clock)
         }
         else if (code == 400 && tally is { HasWorked: false }) tally.Fail(CallFailure.Rejected, code);
         else if (code == 404 && tally is null) FindUnused(new(call.Host, call.Entrance))?.Fail(CallFailure.Rejected, code);
+        else if (code is 403 or 404 && kind == CallFailure.ServerError && IsOwnPath(tally, call)) tally!.RejectOwnPath(code);
         else tally?.Pass();
     }
 
@@ -89,6 +90,20 @@ internal sealed class RouteAnswers(TimeProvider clock)
             return [.. _all.Where(one => !IsForgotten(one, now)).Select(one => one.Close(now, _isListening)).OfType<FailingRoute>()];
         }
     }
+
+    /// <summary>Ends a round, and returns the routes that have never worked and whose pods keep rejecting the route's own path.</summary>
+    public FailingRoute[] CloseOwnPaths()
+    {
+        lock (_gate)
+        {
+            TimeSpan now = clock.GetElapsedTime(_start);
+            return [.. _all.Select(one => one.CloseOwnPath(now)).OfType<FailingRoute>()];
+        }
+    }
+
+    /// <summary>Other paths say nothing about a route, because scanners ask for them too.</summary>
+    private static bool IsOwnPath(RouteTally? tally, RouteCall call) =>
+        tally is not null && call.Path.AsSpan().TrimEnd('/').SequenceEqual(tally.Route.Path.AsSpan().TrimEnd('/'));
 
     private static bool IsForgotten(RouteTally tally, TimeSpan now) => now - tally.GoneAt > RouteTally.Memory;
 

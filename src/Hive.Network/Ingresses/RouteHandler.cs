@@ -121,7 +121,9 @@ internal sealed class RouteHandler : IDisposable
         long began = Stopwatch.GetTimestamp();
         OwnAnswer? failure = await _pods.ForwardAsync(context, forwarder, route, headers);
         if (failure is not null) return Counted(failure, failure.Code == 504 ? CallFailure.NoAnswer : CallFailure.Refused);
-        if (tally is not null) CountForwarded(context, tally, call, began);
+        if (tally is null) return null;
+        if (RedirectLoop.IsIn(context, request, route.ToHttps)) tally.Fail(CallFailure.Rejected, context.Response.StatusCode);
+        else CountForwarded(context, tally, call, began);
         return null;
     }
 

@@ -19,6 +19,10 @@ internal sealed class RouteTally(IngressRoute route)
     private FailureStreak? _streak;
     private CallFailure _kind;
 
+    /// <summary>Rejections of the route's own path have their own streak, so that they cannot hide a failure.</summary>
+    private FailureStreak? _ownPathStreak;
+    private int _ownPathRejections, _ownPathCode;
+
     public IngressRoute Route { get; set; } = route;
 
     /// <summary>When the route left the table. Null while it is there.</summary>
@@ -45,6 +49,23 @@ internal sealed class RouteTally(IngressRoute route)
     {
         _codes[(int)kind] = code;
         Interlocked.Increment(ref _failed[(int)kind]);
+    }
+
+    /// <summary>Counts a 403 or 404 for the route's own path. That is no failure, but it may show a route that cannot work.</summary>
+    public void RejectOwnPath(int code)
+    {
+        _ownPathCode = code;
+        Interlocked.Increment(ref _ownPathRejections);
+        Pass();
+    }
+
+    /// <summary>Ends a round. Returns null unless no call has succeeded, and the pods keep rejecting the route's own path.</summary>
+    public FailingRoute? CloseOwnPath(TimeSpan now)
+    {
+        int rejections = Interlocked.Exchange(ref _ownPathRejections, 0);
+        _ownPathStreak = HasWorked ? null : FailureStreak.After(_ownPathStreak, good: 0, rejections, now);
+        if (_ownPathStreak is not { IsLasting: true } streak) return null;
+        return Report(CallFailure.Rejected, _ownPathCode, streak.Failed, streak.Calls, now - streak.First) with { IsOwnPath = true };
     }
 
     /// <summary>Ends a round. Returns null unless the route keeps failing.</summary>

@@ -25,6 +25,8 @@ internal sealed class DnsKeeper(NetworkView view, NetworkMembers members, PodNet
 
     public DeniedNames? Denied => _server?.Denied;
 
+    public Upstream? Forwarding => _server?.Upstream;
+
     /// <summary>The servers of the other nodes.</summary>
     public ImmutableArray<Backend> Others =>
     [

@@ -291,6 +291,8 @@ public sealed class NodeNetwork : IAsyncDisposable
             Pods = pods,
             Addresses = _observer.Faults,
             Denied = _dns.Denied?.Close() ?? [],
+            FailedNames = _dns.Forwarding?.Failures.Close() ?? [],
+            NameServers = _dns.Forwarding?.Outages.Close() ?? [],
             TakenPorts = _services.TakenPorts,
             Refused = _refusals.Report([.. _services.Refused, .. _policies?.Refused ?? [], .. _pods?.HostPorts.Losers ?? []]),
             Tunnels = [.. tunnelled.Select(path => path.To.Node)],

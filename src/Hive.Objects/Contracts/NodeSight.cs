@@ -11,7 +11,7 @@ public sealed record NodeSight(
     /// <summary>Maximum number of routes, of flaws, of manifests, and of the ports of one pod.</summary>
     public const int MostItems = 32;
 
-    public const int MostPods = 256, MostTunnels = 256, LongestText = 300;
+    public const int MostPods = 256, MostContainers = 64, MostTunnels = 256, LongestText = 300;
 
     /// <summary>An unchanged report is sent again after this time.</summary>
     public static readonly TimeSpan RepeatQuiet = TimeSpan.FromSeconds(30), RepeatTroubled = TimeSpan.FromSeconds(10);
@@ -33,18 +33,27 @@ public sealed record NodeSight(
     /// <summary>The addresses of the proxy and of load balancers that not exactly one node serves.</summary>
     public IReadOnlyList<AddressSight> Addresses { get; init; } = [];
 
+    /// <summary>
+    /// The routes that have never worked, and whose pods reject the route's own path. They are not among
+    /// <see cref="Routes"/>, because many are healthy, and a queen of an earlier release would warn of all.
+    /// </summary>
+    public IReadOnlyList<FailingRoute> RejectedPaths { get; init; } = [];
+
+    /// <summary>The errors of containers that have crashed, are not ready, or are behind a Service. The first ones matter most.</summary>
+    public IReadOnlyList<ContainerSight> Containers { get; init; } = [];
+
+    public IReadOnlyList<FailedName> FailedNames { get; init; } = [];
+
+    public IReadOnlyList<SilentNameServers> NameServers { get; init; } = [];
+
+    public IReadOnlyList<UnsavedData> Unsaved { get; init; } = [];
+
     public TimeSpan RepeatAfter() =>
         Routes.Count + Flaws.Count + Manifests.Count > 0 || Pods.Any(pod => pod.Closed.Count > 0) ? RepeatTroubled : RepeatQuiet;
 
     /// <summary>Cuts lists and texts to their limits, and fills in what a sender has left out.</summary>
     public NodeSight Bounded() => new(
-        [.. Share(Routes, one => one.Namespace, MostItems).Select(one => one with
-        {
-            Namespace = Cut(one.Namespace),
-            Ingress = Cut(one.Ingress),
-            Route = Cut(one.Route),
-            Service = Cut(one.Service),
-        })],
+        [.. Share(Routes, one => one.Namespace, MostItems).Select(Bounded)],
         [.. Share(Flaws, one => one.Namespace, MostItems).Select(one => one with
         {
             Namespace = Cut(one.Namespace),
@@ -63,6 +72,13 @@ public sealed record NodeSight(
         Denied = [.. Share(Denied, one => one.Namespace, MostItems).Select(one => new DeniedService(Cut(one.Namespace), Cut(one.Name)))],
         Addresses = [.. Share(Addresses, _ => "", MostItems).Select(one => new AddressSight(Cut(one.Address), one.Fault, Cut(one.Text)))],
         Tunnels = [.. (Tunnels ?? []).Take(MostTunnels).Select(Cut)],
+        RejectedPaths = [.. Share(RejectedPaths, one => one.Namespace, MostItems).Select(Bounded)],
+        Containers = [.. Share(Containers, one => one.Namespace, MostContainers).Select(Bounded)],
+        FailedNames = [.. Share(FailedNames, one => one.Address, MostPods).Select(one =>
+            new FailedName(Cut(one.Address), LogExcerpt.Printable(one.Name), one.IsUnanswered))],
+        NameServers = [.. Share(NameServers, _ => "", MostItems).Select(one => one with { Addresses = Cut(one.Addresses) })],
+        Unsaved = [.. Share(Unsaved, one => one.Namespace, MostItems).Select(one =>
+            new UnsavedData(Cut(one.Namespace), Cut(one.Uid), Cut(one.Container), LogExcerpt.Printable(one.Folder), one.Mebibytes))],
     };
 
     /// <summary>Takes items from the namespaces in turn, so that one namespace cannot push out the others.</summary>
@@ -77,6 +93,25 @@ public sealed record NodeSight(
         int turns = reported.CountBy(namespaceOf).Max(one => one.Value);
         return reported.Count(one => namespaceOf(one) == space) >= turns - 1;
     }
+
+    private static FailingRoute Bounded(FailingRoute one) => one with
+    {
+        Namespace = Cut(one.Namespace),
+        Ingress = Cut(one.Ingress),
+        Route = Cut(one.Route),
+        Service = Cut(one.Service),
+    };
+
+    private static ContainerSight Bounded(ContainerSight one) => one with
+    {
+        Namespace = Cut(one.Namespace),
+        Uid = Cut(one.Uid),
+        Container = Cut(one.Container),
+        Error = LogExcerpt.Printable(one.Error),
+        Lines = [.. (one.Lines ?? []).Take(LogExcerpt.MostLines).Select(LogExcerpt.Printable)],
+        Paths = [.. Share(one.Paths, _ => "", ContainerSight.MostPaths).Select(path =>
+            path with { Path = LogExcerpt.Printable(path.Path), Found = LogExcerpt.Printable(path.Found) })],
+    };
 
     private static int[] Cut(IReadOnlyList<int>? ports) => [.. (ports ?? []).Take(MostItems)];
 
@@ -102,7 +137,7 @@ public enum CallFailure
     /// <summary>The proxy has answered with 5xx before it called a pod.</summary>
     NotServed,
 
-    /// <summary>A call that has worked gets 4xx.</summary>
+    /// <summary>A call that has worked gets 4xx, no call has worked, or a call is redirected to itself.</summary>
     Rejected,
 
     /// <summary>The route has worked, and is gone.</summary>
@@ -123,7 +158,11 @@ public enum CallFailure
 /// <param name="HasWorked">True if the drone has seen a call of the route succeed.</param>
 public sealed record FailingRoute(
     string Namespace, string Ingress, string Route, string Service, CallFailure Kind, int Code, long Failed, long Calls, int Seconds,
-    bool HasWorked);
+    bool HasWorked)
+{
+    /// <summary>True if the pods reject the route's own path.</summary>
+    public bool IsOwnPath { get; init; }
+}
 
 /// <summary>The TCP ports of a ready pod behind a Service.</summary>
 /// <param name="Loopback">Ports that are open only inside the pod.</param>

@@ -1,6 +1,8 @@
+using System.Net;
 using Hive.Network.Ingresses;
 using Hive.Objects;
 using Hive.Objects.Contracts;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
@@ -12,6 +14,7 @@ public sealed class RouteAnswersTests
     private readonly FakeTimeProvider _clock = new();
     private readonly RouteAnswers _answers;
     private IngressTable _table = IngressTable.Empty;
+    private FailingRoute[] _rejectedPaths = [];
 
     public RouteAnswersTests()
     {
@@ -87,6 +90,56 @@ public sealed class RouteAnswersTests
     }
 
     [Fact]
+    public void New_route_is_reported_only_if_its_pods_lack_its_own_path()
+    {
+        const string Host = "new.example.com";
+        Apply(Site.Route("web", "/app").On(Host));
+        Rounds(10, () => Call(404, "/app/.env", Host));
+        Assert.Empty(_rejectedPaths);
+        Rounds(10, () => Call(401, "/app", Host));
+        Assert.Empty(_rejectedPaths);
+
+        Assert.Empty(Rounds(5, () => Call(404, "/app/", Host)));
+        Assert.True(Assert.Single(_rejectedPaths).IsOwnPath);
+
+        Rounds(1, () => Call(200, "/app/items", Host));
+        Assert.Empty(_rejectedPaths);
+    }
+
+    [Fact]
+    public void Frequent_404_for_the_own_path_does_not_hide_server_errors()
+    {
+        const string Host = "new.example.com";
+        Apply(Site.Route("web", "/").On(Host));
+
+        FailingRoute[] failing = Rounds(5, () =>
+        {
+            for (int probe = 0; probe < 3; probe++) Call(404, "/", Host);
+            Call(500, "/items", Host);
+        });
+
+        Assert.Equal(CallFailure.ServerError, Assert.Single(failing).Kind);
+    }
+
+    [Theory]
+    [InlineData("GET", "https://shop.test/a?b", "", true)]
+    [InlineData("GET", "/a?b", "", true)]
+    [InlineData("GET", "http://shop.test/a?b", "", true)]
+    [InlineData("GET", "https://www.shop.test/a?b", "", false)]
+    [InlineData("GET", "/a", "", false)]
+    [InlineData("GET", "/a?b", "session=1", false)]
+    [InlineData("POST", "/a?b", "", false)]
+    public void Redirect_is_a_loop_if_a_browser_would_repeat_its_call(string method, string location, string cookie, bool isLoop)
+    {
+        var context = new DefaultHttpContext();
+        context.Response.Redirect(location);
+        if (cookie.Length > 0) context.Response.Headers.SetCookie = cookie;
+        var request = new IngressRequest(method, IsHttps: true, "shop.test", 443, new RequestTarget("/a", "?b"), IPAddress.Loopback);
+
+        Assert.Equal(isLoop, RedirectLoop.IsIn(context, request, toHttps: true));
+    }
+
+    [Fact]
     public void Deleted_route_is_forgotten_after_an_hour()
     {
         Apply(Other);
@@ -135,6 +188,7 @@ public sealed class RouteAnswersTests
             calls();
             _clock.Advance(TimeSpan.FromSeconds(2));
             last = _answers.Close();
+            _rejectedPaths = _answers.CloseOwnPaths();
         }
         return last;
     }

@@ -300,6 +300,9 @@ public sealed class ProcessRuntime : IContainerRuntime
             ? new ContainerPaths(Path.Combine(_paths.Container(id), "log"), Path.Combine(_paths.Container(id), "upper"))
             : null);
 
+    public ContainerRoot? FindRoot(string runtimeId) =>
+        ContainerId.TryParse(runtimeId, out ContainerId id) ? OciBundle.FindRoot(_paths.Container(id)) : null;
+
     public async IAsyncEnumerable<LogLine> ReadLogAsync(
         string runtimeId, bool follow, int? tailLines, [EnumeratorCancellation] CancellationToken cancellation)
     {

@@ -64,8 +64,17 @@ public sealed class DroneDaemon : IAsyncDisposable
     public bool IsReady => _server.IsReady;
 
     /// <summary>Adds the drone's own observations. Returns null without a session, because another machine may have the name.</summary>
-    public NodeSight? Complete(NodeSight sight) =>
-        _pods.Loop.Session.Current.IsGranted ? sight with { Manifests = _pods.Loop.ManifestProblems } : null;
+    public NodeSight? Complete(NodeSight sight)
+    {
+        if (!_pods.Loop.Session.Current.IsGranted) return null;
+        _watches.Errors.Served = sight.Pods;
+        return sight with
+        {
+            Manifests = _pods.Loop.ManifestProblems,
+            Containers = _watches.Errors.Current,
+            Unsaved = _watches.Unsaved.Current,
+        };
+    }
 
     /// <summary>Completes with the reason if this drone cannot continue.</summary>
     public Task<Exception> Failure => _options.Loops.Failure;

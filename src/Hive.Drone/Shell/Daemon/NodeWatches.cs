@@ -17,6 +17,8 @@ internal sealed class NodeWatches
         Pressure = new PressureWatch(pods.Loop, Meter, pods.Volumes, spare, census, paths, basis.Runtime, options);
         Health = new HealthWatch(pods.Loop, Pressure, basis.Journal, pods.Sandboxes.Failures, options);
         Sizes = new VolumeSizes(pods.Volumes.Folders, options.Clock);
+        Errors = new ErrorWatch(pods.Views, basis.Runtime, pods.Volumes, options.Clock);
+        Unsaved = new UnsavedDataWatch(pods.Views, paths, pods.Volumes);
         _logs = new LogLinker(pods.Loop, pods.Figures, paths, options);
     }
 
@@ -24,6 +26,8 @@ internal sealed class NodeWatches
     public PressureWatch Pressure { get; }
     public HealthWatch Health { get; }
     public VolumeSizes Sizes { get; }
+    public ErrorWatch Errors { get; }
+    public UnsavedDataWatch Unsaved { get; }
 
     public BackgroundLoop[] Loops =>
     [
@@ -32,5 +36,7 @@ internal sealed class NodeWatches
         new("node-health", Health.RunAsync),
         new("log-links", _logs.RunAsync),
         Sizes.Loop,
+        Errors.Loop,
+        Unsaved.Loop,
     ];
 }

@@ -1,10 +1,12 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
+using System.Text.Json.Nodes;
 using Hive.Drone.Runtimes.Process.Cells;
 using Hive.Images.Layers;
 using Hive.Images.Manifests;
 using Hive.Platform;
+using Hive.Primitives;
 
 namespace Hive.Drone.Runtimes.Process.Oci;
 
@@ -54,6 +56,17 @@ internal static class OciBundle
             Encoding.UTF8.GetBytes(OciConfiguration.Of(spec, image.Defaults, place).ToJsonString()),
             durability: Durability.Cache("each start of a container writes it"));
         OciProgram.ClearLog(bundle);
+    }
+
+    /// <summary>Returns null unless the bundle has a configuration, and its overlay is still mounted.</summary>
+    public static ContainerRoot? FindRoot(string bundle)
+    {
+        string root = Overlay.Merged(bundle), file = Path.Combine(bundle, OciProgram.Configuration);
+        bool isMounted = DiskCalls.FactsOf(root) is { } merged && merged.Device != DiskCalls.FactsOf(file)?.Device;
+        if (!isMounted || !File.Exists(file)) return null;
+        JsonNode process = DeepJson.Parse(SystemFile.ReadBytes(file))!["process"]!;
+        string[] command = [.. process["args"]!.AsArray().Select(word => $"{word}")];
+        return new ContainerRoot(root, (long)process["user"]!["uid"]!, $"{process["cwd"]}", command);
     }
 
     /// <summary>Empty unless it is a regular file. A pipe or device in its place would block the drone.</summary>
