@@ -216,6 +216,15 @@ public sealed class MachineTests
     }
 
     [Fact]
+    public void Full_disk_of_a_node_under_pressure_is_one_trouble()
+    {
+        Node($"{Ready}, {{type: DiskPressure, status: 'True', message: claim big uses 372Mi}}");
+        _world.Pass(60);
+
+        Expect("node-pressure", Failure, new() { Disks = [new(ClusterFacts.Node("n1"), 1000 << 20, 0)] });
+    }
+
+    [Fact]
     public void Pod_that_waits_for_a_full_node_is_an_effect_of_the_pressure()
     {
         Node($"{Ready}, {{type: DiskPressure, status: 'True', message: claim big uses 372Mi}}",

@@ -50,7 +50,7 @@ internal static class VitalsRule
         yield return (ClusterFacts.Part("store"), OfStore(facts));
         yield return (ClusterFacts.Part("backups"), Vitals.OfSnapshots(facts.Snapshots));
         foreach (Vital one in Vitals.OfBackups(facts.Backups, facts.Snapshots.Count > 0)) yield return (ClusterFacts.Part("backups"), one);
-        foreach (DiskFacts disk in facts.Disks)
+        foreach (DiskFacts disk in facts.Disks.Where(one => !HasDiskPressure(cluster, one.Owner)))
         {
             yield return (disk.Owner, Vitals.OfDisk($"for the data of {disk.Owner.Name}", disk.Capacity, disk.Available));
         }
@@ -67,6 +67,12 @@ internal static class VitalsRule
                 "gets no alerts", problem, $"correct that, and run {ShellCommand.Cite($"hive alert test {name}")}"));
         }
     }
+
+    /// <summary>That trouble also names what fills the disk, and an alert tells only one trouble of a node.</summary>
+    private static bool HasDiskPressure(ClusterView cluster, ObjectName owner) =>
+        owner.Resource == "nodes" && cluster.MayList(KindOf<Node>.Definition, "")
+        && cluster.Find<Node>("", owner.Name) is { } node && NodeReadiness.IsReady(node)
+        && node.Status.Conditions.Find("DiskPressure")?.Status == ConditionStatus.True;
 
     /// <summary>Finds the node with the address of a queen. Returns null if that address does not tell one machine.</summary>
     private static ObjectName? MachineOf(ClusterView cluster, ObjectName subject)
