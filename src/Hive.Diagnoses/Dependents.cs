@@ -5,7 +5,7 @@ internal static class Dependents
 {
     public static void Add(NamespaceView space, IReadOnlyList<Trouble> troubles)
     {
-        ObjectIndex<string, ObjectName>? ingresses = null;
+        ObjectIndex<string, Ingress>? ingresses = null;
         foreach (Trouble trouble in troubles)
         {
             trouble.Affected.AddRange(Owners(space, trouble));
@@ -16,17 +16,21 @@ internal static class Dependents
             string[] services = [.. trouble.Affected.Prepend(trouble.Subject)
                 .Where(name => name is { Group: "", Resource: "services" }).Select(name => name.Name)];
             if (services.Length == 0) continue;
-            ingresses ??= IngressesByService(space);
-            trouble.Affected.AddRange(services.SelectMany(service => ingresses[service]).Distinct());
+            ingresses ??= new(space.All<Ingress>(), one => IngressRule.Backends(one).Select(backend => backend.Name), space.Budget);
+            Ingress[] leading = [.. services.SelectMany(service => ingresses[service]).DistinctBy(one => one.Name)];
+            trouble.Affected.AddRange(leading.Select(space.Cluster.NameOf).Distinct());
+            if (trouble.Finding.Rule == NodeRule.NotReady) trouble.Hosts.AddRange(HostsOf(space, leading, [.. services]));
             space.Budget.Spend(trouble.Affected.Count * (long)Cost.Examination);
         }
     }
 
-    private static ObjectIndex<string, ObjectName> IngressesByService(NamespaceView space)
-    {
-        Dictionary<ObjectName, Ingress> all = space.All<Ingress>().ToDictionary(space.Cluster.NameOf);
-        return new(all.Keys, name => IngressRule.Backends(all[name]).Select(backend => backend.Name), space.Budget);
-    }
+    /// <summary>The hosts with a path to one of these Services. An Ingress may have further hosts for other Services.</summary>
+    private static IEnumerable<string> HostsOf(NamespaceView space, Ingress[] ingresses, HashSet<string> services) =>
+        from ingress in ingresses
+        from rule in space.Budget.Each(ingress.Spec.Rules)
+        from path in space.Budget.Each(rule.Http?.Paths ?? [])
+        where rule.Host.Length > 0 && path.Backend.Service is { } service && services.Contains(service.Name)
+        select rule.Host;
 
     /// <summary>The controllers of the pods and of the workload, as far as their references name them.</summary>
     public static IEnumerable<ObjectName> Owners(NamespaceView space, Trouble trouble) =>

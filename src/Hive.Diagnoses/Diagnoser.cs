@@ -68,10 +68,19 @@ public static class Diagnoser
         ObjectName name = cluster.NameOf(subject);
         bool isGlobal = name.Namespace.Length == 0;
         List<Trouble> troubles = Find(cluster, isGlobal ? [.. cluster.Namespaces()] : [cluster.In(name.Namespace)], isGlobal);
-        troubles = Confirmed(cluster, timeline, [.. troubles.Where(trouble => trouble.Concerns(name))]);
+        troubles = Confirmed(cluster, timeline, [.. troubles.Where(one => one.Concerns(name) || RunsOn(cluster, one, subject))]);
         bool isJudged = troubles.Any(IsTroubling) || cluster.Omitted.Count > 0;
         (Health health, string note) = isJudged ? (Health.Unknown, "") : Wellbeing.Of(cluster, subject);
         return Explain(cluster, timeline, troubles, health, note.Length > 0 ? [note] : []);
+    }
+
+    /// <summary>True if the subject is the node of a pod that shows the trouble or suffers from it.</summary>
+    private static bool RunsOn(ClusterView cluster, Trouble trouble, HiveObject subject)
+    {
+        if (subject is not Node node) return false;
+        IEnumerable<Pod?> others = trouble.Affected.Where(name => name is { Group: "", Resource: "pods" })
+            .Select(name => cluster.Find<Pod>(name.Namespace, name.Name));
+        return trouble.Pods.Concat(others).Any(pod => pod?.Spec.NodeName == node.Name);
     }
 
     /// <summary>
@@ -147,19 +156,13 @@ public static class Diagnoser
     private static List<Trouble> JoinByNode(ClusterView cluster, List<Trouble> all) =>
     [
         .. all.Where(trouble => trouble.Finding.Rule == NodeRule.NotReady).GroupBy(trouble => trouble.Finding.Root!).Select(node =>
-            WithEvidence(NodeRule.Lost(cluster, cluster.NodeOf(node.Key))!, node) with
+            LostNodeEffects.Add(NodeRule.Lost(cluster, cluster.NodeOf(node.Key))!, [.. node]) with
             {
                 Pods = [.. node.SelectMany(trouble => trouble.Pods)],
                 Affected = [.. node.SelectMany(trouble => trouble.Affected.Prepend(trouble.Subject)).Where(name => name != node.Key)],
             }),
         .. all.Where(trouble => trouble.Finding.Rule != NodeRule.NotReady),
     ];
-
-    private static Trouble WithEvidence(Trouble lost, IEnumerable<Trouble> effects)
-    {
-        IEnumerable<string> more = effects.SelectMany(one => one.Finding.Evidence).Except(lost.Finding.Evidence);
-        return lost with { Finding = lost.Finding with { Evidence = [.. lost.Finding.Evidence, .. more.Take(DiagnosisLimits.Names)] } };
-    }
 
     internal static Report Explain(ClusterView cluster, ITimeline timeline, List<Trouble> troubles, Health otherwise, List<string> notes)
     {

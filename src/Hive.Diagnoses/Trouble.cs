@@ -37,6 +37,9 @@ internal sealed record Finding(string Rule, string Cause, string Remedy)
     /// <summary>It says only that something does not serve. It is left out if another finding explains that.</summary>
     public bool IsSymptom { get; init; }
 
+    /// <summary>The pod cannot leave its lost node, because its data lies there.</summary>
+    public bool IsStranded { get; init; }
+
     /// <summary>When the failure began, if that is known. A later change is not blamed.</summary>
     public DateTimeOffset? Began { get; init; }
 
@@ -67,6 +70,9 @@ internal sealed record Trouble(ObjectName Subject, string Summary, Finding Findi
 
     /// <summary>Other objects that suffer. Services and Ingresses are added later.</summary>
     public List<ObjectName> Affected { get; init; } = [];
+
+    /// <summary>For pods on a lost node, the hosts that lead to them.</summary>
+    public List<string> Hosts { get; } = [];
 
     /// <summary>The plan of an undo runs this rule again.</summary>
     public NamespaceRule? FoundBy { get; init; }

@@ -128,6 +128,23 @@ public sealed class WorkloadRuleTests
         Assert.Contains("shop/pod/p: pod p is down and cannot move, because claim c lies there", _world.Later().Evidence);
     }
 
+    [Fact]
+    public void Cause_of_a_lost_node_names_its_stranded_pods_and_their_hosts()
+    {
+        string pod = Claiming.Replace("{name: p}", "{name: p, labels: {app: p}}", StringComparison.Ordinal) + ", nodeName: n2}}";
+        foreach (string manifest in (string[])[pod, Claim, Volume]) _world.Put(manifest);
+        _world.Service("p", "p");
+        _world.Put("{kind: Ingress, metadata: {name: site}, spec: {rules: [{host: other.test}, {host: shop.test, http: {paths: "
+            + "[{path: /, pathType: Prefix, backend: {service: {name: p, port: {number: 80}}}}]}}]}}");
+        _world.Put("{kind: Node, metadata: {name: n2}, status: {conditions: [{type: Ready, status: Unknown}]}}");
+        _world.Pass(60);
+
+        Diagnosis lost = Assert.Single(_world.Why().Diagnoses, one => one.Rule == "node-not-ready");
+
+        Assert.EndsWith("the volumes of shop/pod/p, which cannot move; this affects shop.test", lost.Cause, StringComparison.Ordinal);
+        Assert.Contains("docs/dead-machine.md", lost.Remedy, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("no-such-service", "dc", "")]
     [InlineData("no-such-port", "db", "81")]

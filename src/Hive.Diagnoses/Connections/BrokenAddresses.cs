@@ -41,7 +41,8 @@ internal static class BrokenAddresses
         return container.Env.Select(Resolved).Concat(ofMaps).DistinctBy(variable => variable.Name);
     }
 
-    private static string? FindProblem(NamespaceView space, Pod caller, string name, string port)
+    /// <summary>Says why a pod cannot reach a port of a Service. Returns null if nothing is known to stop it.</summary>
+    public static string? FindProblem(NamespaceView space, Pod caller, string name, string port)
     {
         if (space.Lacks<Service>(name)) return IsAlias(space, caller, name) ? null : "no Service has that name";
         if (space.Find<Service>(name) is not { Spec.Type: not ServiceType.ExternalName } service) return null;

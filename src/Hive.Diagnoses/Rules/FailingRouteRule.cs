@@ -5,6 +5,9 @@ namespace Hive.Diagnoses;
 /// <summary>The symptom that the calls of an Ingress keep failing, as drones have counted them.</summary>
 internal static class FailingRouteRule
 {
+    /// <summary>Marks an Ingress or HTTPRoute whose callers leave on purpose before the answer.</summary>
+    private const string LongPolls = "hive.io/long-polls";
+
     public static IEnumerable<Trouble> Examine(NamespaceView space)
     {
         bool isCut = space.All<Ingress>().Count > 0 && space.Cluster.Sights.MayLackRoutes(space);
@@ -13,7 +16,9 @@ internal static class FailingRouteRule
         {
             (ReceivedSight From, FailingRoute Route)[] seen = [.. reports.Where(one => Counts(space, one.Route))];
             if (seen.Length == 0) continue;
-            FailingRoute worst = seen.MaxBy(one => (one.Route.Kind != CallFailure.Rejected, one.Route.Failed)).Route;
+            // A rejected own path is only a suspicion, which must not blur the cause of a failure.
+            if (seen.Any(one => !one.Route.IsOwnPath)) seen = [.. seen.Where(one => !one.Route.IsOwnPath)];
+            FailingRoute worst = seen.MaxBy(one => (!IsRejection(one.Route), one.Route.Failed)).Route;
             DateTimeOffset began = seen.Min(BeginOf);
             // The routes of an earlier namespace of this name belong to its owner.
             if (space.Cluster.CreationOf(space) > Time.From(began)) continue;
@@ -30,17 +35,56 @@ internal static class FailingRouteRule
                 Blame = _ => Blame.Nobody.With(isOfProgram ? BrokenAddresses.Behind(space, worst.Service) : []),
                 Root = isOfOneService ? ClusterView.NameOf<Service>(space.Name, worst.Service) : null,
                 // An expired login or a deleted item also turns a call that has worked into 4xx.
-                NeedsChange = worst is { Kind: CallFailure.Rejected, HasWorked: true },
+                NeedsChange = IsRejection(worst) && worst.HasWorked,
                 // The callers may be at fault.
-                Severity = worst is { Kind: CallFailure.Rejected, HasWorked: false } ? Severity.Warning : Severity.Failure,
+                Severity = IsRejection(worst) && !worst.HasWorked ? Severity.Warning : Severity.Failure,
                 Evidence = [.. seen.Where(one => one.Route.Calls > 0).GroupBy(one => (one.Route.Route, one.Route.Code))
                     .Take(DiagnosisLimits.Names).Select(same => Describe(space, [.. same]))],
             };
             ObjectName ingress = ClusterView.NameOf<Ingress>(space.Name, reports.Key);
             space.Cluster.FailedCalls.Add(new(ingress, seen.Sum(one => one.Route.Failed), seen.Sum(one => one.Route.Calls)));
-            yield return new Trouble(ingress, $"calls of {routes} fail for {Words.Span(space.Cluster.Now - began)}", finding);
+            Pod[] pods = [.. seen.SelectMany(one => PodsCalledBy(space, one.Route)).DistinctBy(pod => pod.Name)];
+            string summary = $"calls of {routes} fail for {Words.Span(space.Cluster.Now - began)}";
+            yield return new Trouble(ingress, summary, WithError(space, worst, finding)) { Affected = [.. WayTo(space, pods)] };
         }
     }
+
+    private static bool IsLoop(FailingRoute route) => route is { Kind: CallFailure.Rejected, Code: >= 300 and < 400 };
+
+    private static bool IsRejection(FailingRoute route) => route.Kind == CallFailure.Rejected && !IsLoop(route);
+
+    /// <summary>The ready pods that have got the failed calls. Empty if the proxy has answered itself.</summary>
+    private static Pod[] PodsCalledBy(NamespaceView space, FailingRoute route)
+    {
+        bool isOfPods = route.Kind is CallFailure.ServerError or CallFailure.NoAnswer or CallFailure.Refused
+            || (route.Kind == CallFailure.Rejected && (route.HasWorked || route.IsOwnPath || route.Code != 404));
+        if (!isOfPods || space.Find<Service>(route.Service) is not { } service) return [];
+        return space.Once("called pods", service.Name, () =>
+            space.PodsOf(service).Where(pod => PodStatuses.IsReady(pod) && pod.Metadata.DeletionTimestamp is null)
+                .Take(DiagnosisLimits.Affected).ToArray());
+    }
+
+    private static IEnumerable<ObjectName> WayTo(NamespaceView space, Pod[] pods) =>
+        pods.Select(space.WorkloadOf).OfType<Workload>().Select(space.SubjectOf).Distinct().Concat(pods.Select(space.Cluster.NameOf));
+
+    private static Finding WithError(NamespaceView space, FailingRoute route, Finding finding)
+    {
+        Pod[] pods = PodsCalledBy(space, route);
+        if (IsLoop(route) || pods.Length == 0) return finding;
+        Finding explained = ErrorCase.FindAmong(space, pods)?.Explain(finding) ?? finding;
+        string? silence = explained.Cause == finding.Cause ? HostClues.FindSilentServers(space.Cluster, pods[0]) : null;
+        return silence is null ? explained : explained with { Evidence = [.. explained.Evidence, silence] };
+    }
+
+    /// <summary>Many APIs have no page at <c>/</c>, and 403 may be meant. So these count only if the pods also log an error.</summary>
+    private static bool LacksOwnPath(NamespaceView space, FailingRoute route) =>
+        IsUnknownPrefix(route) || ErrorCase.FindAmong(space, PodsCalledBy(space, route)) is { Sight.IsRepeated: true };
+
+    private static bool IsUnknownPrefix(FailingRoute route) =>
+        route is { IsOwnPath: true, Code: 404 } && route.Route.TrimEnd('/').Contains('/', StringComparison.Ordinal);
+
+    private static bool HasLongPolls(NamespaceView space, FailingRoute route) =>
+        space.Cluster.Find(ClusterView.NameOf<Ingress>(space.Name, route.Ingress))?.Metadata.Annotations.Get(LongPolls) == "true";
 
     private static DateTimeOffset BeginOf((ReceivedSight From, FailingRoute Route) one) => one.From.At.AddSeconds(-one.Route.Seconds);
 
@@ -48,6 +92,8 @@ internal static class FailingRouteRule
     {
         // If the Service went too, the application was removed on purpose.
         CallFailure.PortClosed => !space.Lacks<Service>(route.Service),
+        CallFailure.NoAnswer when route.Code == 0 => !HasLongPolls(space, route),
+        CallFailure.Rejected when route.IsOwnPath => !route.HasWorked && LacksOwnPath(space, route),
         CallFailure.NoBackend when HasJustBecomeReady(space, route.Service) => false,
         CallFailure.NoBackend or CallFailure.Refused when !route.HasWorked => !IsStarting(space, route.Service),
         _ => true,
@@ -91,7 +137,19 @@ internal static class FailingRouteRule
                 "Call it again. If that fails too, check the port and the protocol of the Service."),
             CallFailure.NoBackend => ($"{service} has no ready pod for this route", "Give the Service ready pods."),
             CallFailure.Refused => ($"the pods of {service} refuse or close the connection", "Check targetPort and the protocol."),
+            CallFailure.NoAnswer when route.Code == 0 => ($"the pods of {service} do not answer in time",
+                "Read their logs, and check the network policies. "
+                + $"If callers give up on purpose, annotate the route with `{LongPolls}: \"true\"`."),
             CallFailure.NoAnswer => ($"the pods of {service} do not answer in time", "Read their logs, and check the network policies."),
+            CallFailure.Rejected when IsLoop(route) => ($"the pods of {service} redirect each call to the address that was called",
+                "If the Ingress ends TLS, the program sees plain HTTP. Let it trust the header X-Forwarded-Proto, or switch its redirect "
+                + "off. If it serves TLS itself, use that port and `nginx.ingress.kubernetes.io/backend-protocol: HTTPS`."),
+            CallFailure.Rejected when IsUnknownPrefix(route) => (
+                $"no call has succeeded, and the pods of {service} do not know the route's own path",
+                "The pods get the whole path. Let the program serve it, or remove it with `nginx.ingress.kubernetes.io/rewrite-target`."),
+            CallFailure.Rejected when route.IsOwnPath => (
+                $"no call has succeeded, and the pods of {service} answer {route.Code} for the route's own path",
+                $"Read their logs: {logs}"),
             CallFailure.Rejected when route is { HasWorked: false, Code: 404 } => (
                 "no call of its host has succeeded, and callers ask for paths that it lacks", "Check path and pathType."),
             CallFailure.Rejected when !route.HasWorked => ($"no call has succeeded, and the pods of {service} answer {route.Code}",

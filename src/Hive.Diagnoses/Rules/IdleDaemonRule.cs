@@ -10,7 +10,7 @@ internal static class IdleDaemonRule
 
     public static IEnumerable<Trouble> Examine(NamespaceView space) => space.Each<DaemonSet>()
         .Where(set => set is { Status.DesiredNumberScheduled: 0, Metadata.DeletionTimestamp: null }
-            && set.Status.ObservedGeneration == set.Metadata.Generation)
+            && set.Status.ObservedGeneration == set.Metadata.Generation && !IsSwitchedOff(set))
         .Select(set => new Trouble(space.Cluster.NameOf(set), "runs on no node",
             new Finding("no-node", Cause(set.Spec.Template.Spec), "Correct its nodeSelector, affinity or tolerations, or label a node.")
             {
@@ -20,6 +20,10 @@ internal static class IdleDaemonRule
                     past.Changes(past.Trouble.Subject, change => Fields.Has(change, "nodeSelector", "affinity", "tolerations"))
                         .FirstOrDefault(one => past.Cluster.Now - one.Entry.Time < Recent)),
             }));
+
+    /// <summary>A DaemonSet has no replicas. People and kube-downscaler stop one by a label such as <c>non-existing</c>.</summary>
+    private static bool IsSwitchedOff(DaemonSet set) =>
+        set.Spec.Template.Spec.NodeSelector.Keys.Any(label => label.Contains("non-exist", StringComparison.Ordinal));
 
     private static string Cause(PodSpec spec) => spec.NodeSelector.IsEmpty
         ? "no node suits its affinity and tolerations"

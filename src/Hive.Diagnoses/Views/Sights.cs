@@ -41,6 +41,30 @@ public sealed class Sights(IEnumerable<ReceivedSight> reports)
         .Where(service => service.Namespace == pod.Namespace)
         .Select(service => service.Name);
 
+    /// <summary>Empty unless the caller may read the pod's log.</summary>
+    internal IEnumerable<ContainerSight> ErrorsOf(ClusterView cluster, Pod pod) =>
+        ForReaderOfLog(cluster, pod, OfNode(pod.Spec.NodeName).Containers.Where(one => one.Uid == pod.Metadata.Uid));
+
+    /// <summary>Empty unless the caller may read the pod's log. A pod on the machine's network shares its address with others.</summary>
+    internal IEnumerable<FailedName> NamesFailedFor(ClusterView cluster, Pod pod) => pod.Spec.HostNetwork ? []
+        : ForReaderOfLog(cluster, pod, OfNode(pod.Spec.NodeName).FailedNames.Where(one => one.Address == pod.Status.PodIP));
+
+    /// <summary>The caller must be allowed to read the node before a rule quotes an address.</summary>
+    internal IReadOnlyList<SilentNameServers> NameServersOf(string node) => OfNode(node).NameServers;
+
+    internal bool HasUnsavedData => _byNode.Values.Any(one => one.Sight.Unsaved.Count > 0);
+
+    /// <summary>The caller must be allowed to read the pod's log before a rule quotes the folder.</summary>
+    internal UnsavedData? UnsavedOf(Pod pod) => OfNode(pod.Spec.NodeName).Unsaved.FirstOrDefault(one => one.Uid == pod.Metadata.Uid);
+
+    private NodeSight OfNode(string node) => _byNode.GetValueOrDefault(node)?.Sight ?? NodeSight.Empty;
+
+    private static T[] ForReaderOfLog<T>(ClusterView cluster, Pod pod, IEnumerable<T> facts)
+    {
+        T[] all = [.. facts];
+        return all.Length > 0 && cluster.MayReadLog(pod) ? all : [];
+    }
+
     internal IEnumerable<IngressFlaw> Of(Ingress ingress)
     {
         _flaws ??= All.SelectMany(one => one.Sight.Flaws).Distinct().ToLookup(flaw => (flaw.Namespace, flaw.Ingress));
@@ -63,7 +87,8 @@ public sealed class Sights(IEnumerable<ReceivedSight> reports)
     /// <summary>The failing routes by the names of their Ingresses, which may be deleted.</summary>
     internal IEnumerable<IGrouping<string, (ReceivedSight From, FailingRoute Route)>> RoutesIn(NamespaceView space)
     {
-        _routes ??= All.SelectMany(one => one.Sight.Routes, (from, route) => (from, route)).ToLookup(one => one.route.Namespace);
+        _routes ??= All.SelectMany(one => one.Sight.Routes.Concat(one.Sight.RejectedPaths), (from, route) => (from, route))
+            .ToLookup(one => one.route.Namespace);
         return space.Budget.Each(_routes[space.Name]).GroupBy(one => one.Route.Ingress)
             .Where(same => space.Cluster.MayRead(KindOf<Ingress>.Definition, space.Name, same.Key));
     }

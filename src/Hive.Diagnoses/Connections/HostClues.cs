@@ -1,0 +1,125 @@
+using Hive.Objects.Contracts;
+
+namespace Hive.Diagnoses;
+
+/// <summary>Explains a failed lookup or connection by the Services, and by what the node's DNS has seen.</summary>
+internal static class HostClues
+{
+    private static readonly string[] OwnHosts = ["localhost", "127.0.0.1", "::1", "[::1]"];
+
+    /// <summary>Returns null if the facts do not explain the error.</summary>
+    public static Clue? Find(ErrorCase error) => error.Fault switch
+    {
+        SystemFault.Lookup => OfLookup(error),
+        SystemFault.Connection => OfOwnPod(error) ?? OfService(error),
+        _ => null,
+    };
+
+    /// <summary>Tells that no name server answers a pod, which may not log that. Returns null if they answer.</summary>
+    public static string? FindSilentServers(ClusterView cluster, Pod pod)
+    {
+        if (cluster.Sights.NamesFailedFor(cluster, pod).FirstOrDefault(one => one.IsUnanswered) is not { } asked) return null;
+        if (cluster.Sights.NameServersOf(pod.Spec.NodeName) is not [var servers, ..]) return null;
+        string which = cluster.Find<Node>("", pod.Spec.NodeName) is { } node ? $"{servers.Addresses} of node {node.Name}" : "of its node";
+        return $"it asks DNS for {asked.Name}, and the name server {which} does not answer";
+    }
+
+    private static Clue? OfLookup(ErrorCase error)
+    {
+        (NamespaceView space, Pod pod) = (error.Space, error.Pod);
+        FailedName[] failed = [.. space.Cluster.Sights.NamesFailedFor(space.Cluster, pod)];
+        // Python and Ruby do not say which name has failed.
+        string? name = ErrorLine.FindUnresolvedName(error.Sight.Error)
+            ?? failed.FirstOrDefault(one => error.Sight.Error.Contains(one.Name, StringComparison.OrdinalIgnoreCase))?.Name
+            ?? (failed is [var only] ? only.Name : null);
+        if (name is null) return null;
+        if (AsService(space, name) is var (service, there)) return OfServiceName(error, name, service, there);
+        if (FindSilentServers(space.Cluster, pod) is { } silence)
+        {
+            return new Clue(silence, "the name server of its node does not answer", NameServerRule.Remedy);
+        }
+        return !failed.Any(one => one.Name == name && !one.IsUnanswered) ? null
+            : new Clue($"it asks DNS for {name}, and the node's name server does not resolve that", "it asks DNS for an unknown name",
+                "Correct the name. For a name of your own network, set dnsForwarders or dnsRecords.");
+    }
+
+    /// <summary>Returns null for a name outside the cluster.</summary>
+    private static (string Service, NamespaceView Space)? AsService(NamespaceView own, string name) => name.Split('.') switch
+    {
+        [var service] => (service, own),
+        [var service, var space] when space == own.Name || own.Cluster.Find<Namespace>("", space) is not null =>
+            (service, own.Cluster.In(space)),
+        [var service, var space, "svc", ..] => (service, own.Cluster.In(space)),
+        _ => null,
+    };
+
+    private static Clue? OfServiceName(ErrorCase error, string name, string service, NamespaceView there)
+    {
+        if (there.Find<Service>(service) is { } found)
+        {
+            bool isEmpty = found.Spec.ClusterIP == "None" && SelectorRule.HasSelector(found) && SelectorRule.IsUnserved(there, found);
+            return isEmpty ? Unserved(found, "has no ready pod, and so no address") : null;
+        }
+        if (!there.Lacks<Service>(service)) return null;
+        string[] names = [.. there.All<Service>().Select(one => one.Name)];
+        string? similar = Spelling.Nearest(service, names) ?? names.FirstOrDefault(one => one.Contains(service, StringComparison.Ordinal));
+        IEnumerable<string> hints = similar is not null ? [$"a similar name is {similar}"]
+            : names.Length > 0 ? [$"the Services of {there.Name} are {Words.List(names)}"]
+            : [];
+        return new Clue($"it asks DNS for {name}, and namespace {there.Name} has no Service {service}",
+            "it asks DNS for a Service that does not exist", "Correct the name, or create the Service.")
+        {
+            Evidence = [.. Namesakes(error.Space.Cluster, service).Concat(hints)],
+        };
+    }
+
+    private static IEnumerable<string> Namesakes(ClusterView cluster, string service) => cluster.Namespaces()
+        .Where(space => space.MayList<Service>() && space.Find<Service>(service) is not null).Take(DiagnosisLimits.LastChanges)
+        .Select(space => $"namespace {space.Name} has such a Service, whose name is {service}.{space.Name}");
+
+    private static Clue? OfOwnPod(ErrorCase error)
+    {
+        (NamespaceView space, Pod pod) = (error.Space, error.Pod);
+        (string host, string port) = ErrorLine.HostsIn(error.Sight.Error).FirstOrDefault(one => OwnHosts.Contains(one.Host));
+        // A proxy names itself as the server, beside the upstream that fails.
+        bool namesOther = ErrorLine.HostsIn(error.Sight.Error).Any(one => FindService(space, one.Host) is not null);
+        if (host is null || port.Length == 0 || namesOther || pod.Spec.HostNetwork) return null;
+        // Another container of the pod may be meant.
+        if (pod.Spec.Containers.Count > 1 || pod.Spec.InitContainers.Any(one => one.RestartPolicy == "Always")) return null;
+        HashSet<Service> own = [.. space.ServicesOf(pod.Metadata.Labels)];
+        Service[] others = [.. space.All<Service>().Where(one => !own.Contains(one))];
+        Service? meant = others.FirstOrDefault(service => service.Spec.Ports.Any(one => $"{one.Port}" == port));
+        string remedy = meant is null
+            ? "Give it the name of the server's Service in place of localhost. If the server belongs in this container, start it there."
+            : $"Give it the host {meant.Name} in place of localhost, because service/{meant.Name} has that port.";
+        return new Clue($"it calls {host}:{port}, which is its own pod, and nothing listens there", "it calls its own pod in vain", remedy);
+    }
+
+    private static Clue? OfService(ErrorCase error)
+    {
+        foreach ((string host, string port) in ErrorLine.HostsIn(error.Sight.Error).Where(one => one.Port.Length > 0))
+        {
+            if (FindService(error.Space, host) is not { } service) continue;
+            if (BrokenAddresses.FindProblem(error.Space, error.Pod, service.Name, port) is not { } problem) continue;
+            return new Clue($"it calls service/{service.Name} at port {port}, but {problem}", $"it cannot reach service/{service.Name}",
+                $"Correct the address, or mend the Service: {WhyOf(service)}");
+        }
+        return null;
+    }
+
+    private static Clue Unserved(Service service, string problem) => new($"it calls service/{service.Name}, which {problem}",
+        $"it cannot reach service/{service.Name}", $"Mend the Service: {WhyOf(service)}");
+
+    private static ShellCommand WhyOf(Service service) => ShellCommand.Of($"hive why -n {service.Namespace} service/{service.Name}");
+
+    /// <summary>Finds a Service of the namespace by its address or by one of its names.</summary>
+    private static Service? FindService(NamespaceView space, string host)
+    {
+        string[] HostsOf(Service service) => [service.Spec.ClusterIP, service.Name, $"{service.Name}.{space.Name}"];
+
+        ILookup<string, Service> byHost = space.Once("services by host", "", () => space.All<Service>()
+            .SelectMany(HostsOf, (one, name) => (Service: one, Name: name))
+            .ToLookup(one => one.Name, one => one.Service));
+        return byHost[host.Split(".svc")[0]].FirstOrDefault();
+    }
+}

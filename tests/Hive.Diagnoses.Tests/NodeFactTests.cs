@@ -1,0 +1,293 @@
+using Hive.Objects;
+using Hive.Objects.Contracts;
+using Hive.Timeline;
+using Xunit;
+
+namespace Hive.Diagnoses.Tests;
+
+/// <summary>What the rules make of the error lines, paths and names that nodes report.</summary>
+public sealed class NodeFactTests
+{
+    private const string Address = "10.42.0.7", Mounted = "containers: [{name: main, volumeMounts: [{name: v, mountPath: /data}]}]";
+    private const string Claimed = $"volumes: [{{name: v, persistentVolumeClaim: {{claimName: files}}}}], {Mounted}";
+    private const string Mapped = $"volumes: [{{name: v, configMap: {{name: settings}}}}], {Mounted}";
+    private const int Usual = 0b111_101_101, Plain = 0b110_100_100;
+
+    private static readonly FailingRoute Failing = new("shop", "site", "shop.test/", "web", CallFailure.ServerError, 500, 9, 9, 10, true);
+    private static readonly PathSight OfRoot = new("/data/a", "/data", IsFolder: true, 0, 0, Usual);
+    private static readonly PathSight File = new("/data/a", "/data/a", IsFolder: false, 0, 0, Plain);
+
+    private static readonly Dictionary<string, (string Spec, string Line, PathSight? State, string Cause, string Remedy)> Paths = new()
+    {
+        ["hostPath"] = ($"securityContext: {{fsGroup: 472}}, volumes: [{{name: v, hostPath: {{path: /srv}}}}], {Mounted}",
+            "mkdir '/data/a': Permission denied", OfRoot, "/data in the volume v belongs to user 0 and group 0", "chown"),
+        ["claim"] = (Claimed, "open /data/a: permission denied", OfRoot, "starts as user 472", """{"fsGroup":472}"""),
+        ["read-only root"] = ("containers: [{name: main, securityContext: {readOnlyRootFilesystem: true}}]",
+            "Error: ENOENT: no such file or directory, mkdir '/home/node/.cache'", null, "readOnlyRootFilesystem", "emptyDir"),
+        ["ConfigMap"] = (Mapped, "chown: /data/a: Read-only file system", null, "always read-only", "subPath"),
+        ["mode"] = (Mapped, "exec: \"/data/a\": permission denied", File, "mode 644, so it is not executable", """{"defaultMode":493}"""),
+        ["line ends"] = (World.Web, "exec /data/a: no such file or directory", File with { HasCarriageReturn = true },
+            "carriage return", "dos2unix"),
+        ["loader"] = (World.Web, "exec /data/a: no such file or directory", File, "lacks its interpreter", "musl"),
+        ["hidden"] = (Mapped, "Error: Cannot find module '/data/a'", OfRoot with { IsHidden = true }, "hides /data/a", "subPath"),
+        ["missing"] = (Mapped, "open /data/a: no such file or directory", OfRoot, "the volume v has no /data/a", "Correct the path"),
+        ["folder"] = (Mapped, "read /data: is a directory", OfRoot with { Path = "/data" }, "/data is a folder", "subPath"),
+    };
+
+    private readonly World _world = new();
+
+    public NodeFactTests()
+    {
+        _world.Put("{kind: ConfigMap, metadata: {name: settings}, data: {a: old}}");
+        _world.Put("{kind: PersistentVolumeClaim, metadata: {name: files}, status: {phase: Bound}}");
+    }
+
+    public static TheoryData<string> PathCases => [.. Paths.Keys];
+
+    [Theory]
+    [MemberData(nameof(PathCases))]
+    public void Crash_is_explained_by_the_path_that_its_error_names(string name)
+    {
+        (string spec, string line, PathSight? state, string cause, string remedy) = Paths[name];
+        Crash(spec);
+
+        Diagnosis told = Only(Seen(line, hasEnded: true, state));
+
+        Assert.Contains(cause, told.Cause, StringComparison.Ordinal);
+        Assert.Contains(remedy, told.Remedy, StringComparison.Ordinal);
+        Assert.Equal($"log: {line}", Assert.Single(told.Evidence, one => one.StartsWith("log: ", StringComparison.Ordinal)));
+        Assert.DoesNotMatch("/data|/home", told.PublicCause + told.Remedy);
+    }
+
+    [Theory]
+    [InlineData("Error: getaddrinfo ENOTFOUND datbase", "namespace shop has no Service datbase", "a similar name is database")]
+    [InlineData("host not found in upstream \"cache\"", "has no Service cache", "whose name is cache.infra")]
+    [InlineData("Error: connect ECONNREFUSED 127.0.0.1:5432", "its own pod", "the host database")]
+    [InlineData("dial tcp 10.43.0.9:5433: connect: connection refused", "that Service has only 5432", "hive why")]
+    [InlineData("gaierror: Name or service not known", "asks DNS for pay.example", "dnsForwarders")]
+    public void Crashes_and_failing_calls_are_explained_by_the_host_that_the_error_names(string line, string cause, string advice)
+    {
+        _world.Put("{kind: Namespace, metadata: {name: infra}}");
+        _world.Put("{kind: Service, metadata: {name: cache, namespace: infra}}");
+        _world.Put("{kind: Service, metadata: {name: database}, spec: {clusterIP: 10.43.0.9, ports: [{port: 5432}]}}");
+        FailedName[] names = [new(Address, "pay.example", IsUnanswered: false)];
+        Serve();
+        Diagnosis ofRoute = Only(Seen(line, hasEnded: false) with { FailedNames = names });
+        Crash();
+        Diagnosis ofCrash = Only(Seen(line, hasEnded: true) with { FailedNames = names });
+
+        Assert.All([ofRoute, ofCrash], told =>
+        {
+            Assert.Contains(cause, told.Cause, StringComparison.Ordinal);
+            Assert.Contains(advice, string.Join(' ', [told.Remedy, .. told.Evidence]), StringComparison.Ordinal);
+        });
+    }
+
+    [Theory]
+    [InlineData("/bin/sh: missing: not found")]
+    [InlineData("open() \"/data/a\" failed (2: No such file or directory)")]
+    [InlineData("connect ETIMEDOUT 192.0.2.1:443")]
+    public void Error_that_the_facts_do_not_explain_is_only_quoted(string line)
+    {
+        Serve();
+
+        Diagnosis told = Only(Seen(line, hasEnded: false, OfRoot));
+
+        Assert.Equal("the pods of service/web answer 500", told.Cause);
+        Assert.Contains($"log: {line}", told.Evidence);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Caller_without_the_right_to_logs_gets_the_answer_of_a_node_without_facts(bool hasEnded)
+    {
+        if (hasEnded) Crash();
+        else Serve();
+        _world.Denied.Add("log");
+        NodeSight sight = Seen("open /data/a: permission denied", hasEnded, OfRoot) with
+        {
+            FailedNames = [new(Address, "pay.example", IsUnanswered: true)],
+            NameServers = [new("192.0.2.53:53", HasAnswered: false)],
+        };
+
+        string told = Only(sight).ToJson().ToJsonString();
+
+        Assert.Equal(Only(NodeSight.Empty with { Routes = sight.Routes }).ToJson().ToJsonString(), told);
+    }
+
+    [Fact]
+    public void Another_node_is_not_believed_about_a_pod()
+    {
+        Crash();
+
+        Report report = Diagnoser.Examine(_world.View(new ReceivedSight("n2", _world.Now, Seen("error: forged", true))), _world);
+
+        Assert.Empty(Assert.Single(report.Diagnoses).Evidence);
+    }
+
+    [Fact]
+    public void Crash_on_an_earlier_drone_gets_its_error_from_the_timeline()
+    {
+        string[] stack = [.. Enumerable.Repeat("    at main (a.js:1)", 6)];
+        _world.Record(EntryType.Crashed, Crash(), null, ["Error: no database", .. stack, "", "Node.js v20.1.0"]);
+
+        Assert.Equal(["log: Error: no database"], Only(NodeSight.Empty).Evidence);
+    }
+
+    [Theory]
+    [InlineData(true, 2)]
+    [InlineData(false, 1)]
+    public void Dead_name_server_explains_calls_and_is_a_failure_if_it_has_answered(bool hasAnswered, int diagnoses)
+    {
+        Serve();
+        NodeSight sight = Seen("Error: getaddrinfo EAI_AGAIN pay.example", hasEnded: false) with
+        {
+            FailedNames = [new(Address, "pay.example", IsUnanswered: true)],
+            NameServers = [new("192.0.2.53:53", hasAnswered)],
+        };
+
+        IReadOnlyList<Diagnosis> all = Why(sight);
+
+        Assert.Equal(diagnoses, all.Count);
+        Assert.All(all, told => Assert.Contains("192.0.2.53:53 of node n1 does not answer", told.Cause, StringComparison.Ordinal));
+        Assert.Contains(Why(sight, _world.Find(KindOf<Node>.Definition, "", "n1")), told => told.Rule == "name-server");
+    }
+
+    [Theory]
+    [InlineData("Deployment", "web", 1)]
+    [InlineData("Pod", "web-a-0", 1)]
+    [InlineData("Node", "n1", 1)]
+    [InlineData("Deployment", "other", 0)]
+    public void Failing_route_concerns_everything_on_its_way(string kind, string name, int diagnoses)
+    {
+        Serve();
+        _world.Deploy("other", "a", replicas: 0);
+        HiveObject? asked = _world.Find(_world.Kinds.Stored.Single(one => one.Kind == kind), kind == "Node" ? "" : "shop", name);
+
+        Assert.Equal(diagnoses, Why(NodeSight.Empty with { Routes = [Failing] }, asked).Count);
+    }
+
+    [Theory]
+    [InlineData("shop.test/", 301, false, Severity.Failure, "X-Forwarded-Proto")]
+    [InlineData("shop.test/api", 404, true, Severity.Warning, "rewrite-target")]
+    [InlineData("shop.test/", 404, true, null, "")]
+    [InlineData("shop.test/admin", 403, true, null, "")]
+    public void Site_that_has_never_worked_is_a_trouble(string route, int code, bool isOwnPath, Severity? severity, string remedy)
+    {
+        Serve();
+        var rejected = Failing with { Route = route, Kind = CallFailure.Rejected, Code = code, HasWorked = false, IsOwnPath = isOwnPath };
+        NodeSight sight = isOwnPath ? NodeSight.Empty with { RejectedPaths = [rejected] } : NodeSight.Empty with { Routes = [rejected] };
+
+        Diagnosis? told = Why(sight).SingleOrDefault();
+
+        Assert.Equal(severity, told?.Severity);
+        Assert.Contains(remedy, told?.Remedy ?? "", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Redirect_loop_stays_a_failure_beside_more_frequent_rejections()
+    {
+        Serve();
+        FailingRoute loop = Failing with { Kind = CallFailure.Rejected, Code = 301, HasWorked = false };
+        FailingRoute rejected = loop with { Route = "shop.test/api", Code = 400, Failed = 100, Calls = 100 };
+
+        Diagnosis told = Only(NodeSight.Empty with { Routes = [loop, rejected] });
+
+        Assert.Contains("redirect each call", told.Cause, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("true", 0, false)]
+    [InlineData("true", 504, true)]
+    [InlineData("false", 0, true)]
+    public void Mark_for_long_polls_hides_only_callers_that_give_up(string mark, int code, bool isTold)
+    {
+        Serve();
+        _world.Put($"{{kind: Ingress, metadata: {{name: site, annotations: {{hive.io/long-polls: '{mark}'}}}}}}");
+
+        IReadOnlyList<Diagnosis> all = Why(NodeSight.Empty with { Routes = [Failing with { Kind = CallFailure.NoAnswer, Code = code }] });
+
+        Assert.Equal(isTold, all.Any(one => one.Rule == "route-fails"));
+    }
+
+    [Theory]
+    [InlineData("none", true)]
+    [InlineData("log", false)]
+    public void Data_beside_an_empty_claim_is_a_warning(string denied, bool namesFolder)
+    {
+        Serve(Claimed);
+        _world.Denied.Add(denied);
+
+        Diagnosis told = Assert.Single(Why(NodeSight.Empty with { Unsaved = [new("shop", "web-a-0", "main", "/app/db", 3)] }),
+            one => one.Rule == "unsaved-data");
+
+        Assert.Equal((Severity.Warning, "web"), (told.Severity, told.Subject.Name));
+        Assert.Equal(namesFolder, told.ToJson().ToJsonString().Contains("/app/db", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(", subPath: a", "new", true)]
+    [InlineData(", subPath: a", "old", false)]
+    [InlineData("", "new", false)]
+    public void Setting_that_never_arrives_is_a_warning(string subPath, string last, bool isTold)
+    {
+        Serve(Mapped.Replace("/data", $"/data{subPath}", StringComparison.Ordinal));
+        foreach (string value in new[] { "between", last })
+        {
+            _world.Pass(600);
+            _world.Put($"{{kind: ConfigMap, metadata: {{name: settings, managedFields: [{{time: {_world.Stamp}}}]}}, "
+                + $"data: {{a: {value}}}}}");
+        }
+        _world.Pass(60);
+
+        Diagnosis? told = _world.Why().Diagnoses.SingleOrDefault();
+
+        Assert.Equal(isTold, told is { Rule: "stale-settings", Severity: Severity.Warning, Undo: null, Since: not null });
+        Assert.Equal(isTold, told is not null);
+    }
+
+    [Fact]
+    public void Daemon_set_that_is_switched_off_by_the_usual_label_is_no_trouble()
+    {
+        _world.Put("{kind: DaemonSet, metadata: {name: agent}}");
+        _world.Put("{kind: DaemonSet, metadata: {name: agent}, "
+            + "spec: {template: {spec: {nodeSelector: {kube-downscaler-non-existent: a}}}}}");
+        _world.Pass(60);
+
+        Assert.Empty(_world.Why().Diagnoses);
+    }
+
+    private static NodeSight Seen(string line, bool hasEnded, PathSight? path = null) => NodeSight.Empty with
+    {
+        Routes = hasEnded ? [] : [Failing],
+        Containers =
+        [
+            new("shop", "web-a-0", "main", hasEnded, line, [line]) { IsRepeated = true, User = 472, Paths = path is null ? [] : [path] },
+        ],
+    };
+
+    private void Serve(string spec = World.Web)
+    {
+        _world.Deploy("web", "a", spec, status: "replicas: 1, readyReplicas: 1, updatedReplicas: 1");
+        _world.PodOf("web", "a", spec, $"podIP: {Address}, {_world.Running(isReady: true)}");
+        _world.Service("web", "web");
+        _world.Pass(600);
+    }
+
+    private HiveObject Crash(string spec = World.Web)
+    {
+        _world.Deploy("web", "a", spec);
+        HiveObject pod = _world.PodOf("web", "a", spec, $"podIP: {Address}, {_world.Crashed()}");
+        _world.Pass(60);
+        return pod;
+    }
+
+    private Diagnosis Only(NodeSight sight) => Assert.Single(Why(sight), one => one.Severity == Severity.Failure);
+
+    private IReadOnlyList<Diagnosis> Why(NodeSight sight, HiveObject? asked = null)
+    {
+        ClusterView view = _world.View(new ReceivedSight("n1", _world.Now, sight.Bounded()));
+        return (asked is null ? Diagnoser.Examine(view, _world) : Diagnoser.Examine(view, _world, asked)).Diagnoses;
+    }
+}
