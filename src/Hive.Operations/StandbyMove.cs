@@ -48,7 +48,9 @@ public sealed record StandbyMove(string Namespace, string Claim, string Node) : 
 
     private protected override (string Namespace, string Name)? NameClaim() => (Namespace, Claim);
 
-    private static bool HasEnded(StandbyRecord? record) => record?.Target is null && !IsBeingPromoted(record);
+    /// <summary>A move for a drain or a shutdown has no target, and may take the claim away from the wanted node.</summary>
+    private static bool HasEnded(StandbyRecord? record) =>
+        record?.Target is null && record?.Change?.Kind != StandbyChangeKind.Move && !IsBeingPromoted(record);
 
     private string? FindTransferProblem(Facts facts, BoundClaim bound, StandbyRecord record)
     {

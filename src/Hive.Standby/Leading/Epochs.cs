@@ -29,7 +29,15 @@ public static class Epochs
         bool lacksFiles = volume.CurrentPrimaryReport is { IsLost: true } or { HasFolder: true };
         StandbyRecord next = Begin(record, node, volume.Locate(node, newest));
         VolumeBranch begun = next.Branches[^1] with { RepeatsFrom = volume.FindFirstRepetition(node, newest) };
-        return next with { Branches = [.. next.Branches.SkipLast(1), begun], LastFailover = failover, LacksKeptFiles = lacksFiles };
+        return next with
+        {
+            Branches = [.. next.Branches.SkipLast(1), begun],
+            LastFailover = failover,
+            LacksKeptFiles = lacksFiles,
+
+            // Without its partners in the record, the drone would promote a later snapshot than the common one.
+            Partners = [.. record.Partners.Union(volume.WantedPartners).Order(StringComparer.Ordinal)],
+        };
     }
 
     internal static StandbyRecord AfterRollback(VolumeStanding volume, SnapshotId goal, SnapshotId final)

@@ -63,7 +63,13 @@ internal sealed class Caretaker(PodsWorld world, DatabaseOwner owner, OperationL
         }
     }
 
-    public Task DemandWellAsync() => DemandAsync(() => IsWell, "volumes-recover");
+    public async Task DemandWellAsync()
+    {
+        await DemandAsync(() => IsWell, "volumes-recover");
+
+        // The next task may stop the database again before the checker's next look.
+        world.Copies!.CheckPause();
+    }
 
     /// <summary>Under faults, a whole copy may never end.</summary>
     public Task AwaitWellAsync() => UntilAsync(() => IsWell);

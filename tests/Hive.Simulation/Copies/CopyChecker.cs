@@ -47,10 +47,15 @@ internal sealed class CopyChecker(PodsWorld world)
         {
             _offeredFor[deleted.Folder] = _offeredFor.GetValueOrDefault(deleted.Folder) + Period;
         }
-        if (world.Replicas!.IsServing || !Expected.HasFlag(Expectations.ShortPauses)) _servedAt = Now;
-        Violation.Unless(Now - _servedAt <= LongestPause, "planned-pause-is-short", () => $"the database has stopped at {_servedAt}");
+        CheckPause();
         if (!Expected.HasFlag(Expectations.CurrentCopy)) return;
         foreach (Stored<PersistentVolume> volume in world.Witness.View.All<PersistentVolume>()) CheckCopy(volume.Value);
+    }
+
+    public void CheckPause()
+    {
+        if (world.Replicas!.IsServing || !Expected.HasFlag(Expectations.ShortPauses)) _servedAt = Now;
+        Violation.Unless(Now - _servedAt <= LongestPause, "planned-pause-is-short", () => $"the database has stopped at {_servedAt}");
     }
 
     public void NoteWholeCopy(SimDrone receiver)

@@ -17,6 +17,18 @@ public sealed class OperationSimulationTests
     public void Claim_is_not_offered_while_its_pod_also_has_a_local_claim() =>
         Assert.Null(Run.Execute(new RunOptions(43) { Scenario = Scenario.Copies }).Broken);
 
+    [Fact]
+    public void Undeleted_claims_fail_over_to_one_moment() =>
+        Assert.Null(Run.Execute(new RunOptions(8992060) { Scenario = Scenario.Copies }).Broken);
+
+    [Fact]
+    public void Move_to_a_primary_that_shuts_down_is_no_success() =>
+        Assert.Null(Run.Execute(new RunOptions(8992100) { Scenario = Scenario.Copies }).Broken);
+
+    [Fact]
+    public void Shutdown_right_after_the_first_copy_hands_the_volume_over() =>
+        Assert.Null(Run.Execute(new RunOptions(8992120) { Scenario = Scenario.Copies }).Broken);
+
     private static void RunSeeds(Scenario scenario, ulong count)
     {
         for (ulong seed = 1; seed <= count; seed++)

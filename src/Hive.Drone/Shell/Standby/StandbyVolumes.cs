@@ -155,7 +155,9 @@ internal sealed class StandbyVolumes : IStandbyFolders
     private static ReplicaReport ReportWithoutRecord(IReplicaStore store) =>
         new() { Snapshots = [], HasImage = store.HasImage, HasFolder = store.HasPlainFolder, IsIdle = true };
 
-    private static bool IsPrimaryWithCopy(ReplicaWorker worker) => worker.Replica.Report is { IsServing: true, Record.HasCopy: true };
+    /// <summary>The record may not know yet of a copy that the standby has just confirmed.</summary>
+    private static bool IsPrimaryWithCopy(ReplicaWorker worker) =>
+        worker.Replica.Report is { IsServing: true } and ({ Record.HasCopy: true } or { Protected: not null });
 
     private static bool IsCatchingUp(ReplicaWorker worker) => worker.Order?.Peer is not null
         && worker.Replica.Report is { LagSeconds: > StandbyLimits.IdleLagSeconds, Problem: null, TransferProblem: null };
