@@ -114,6 +114,7 @@ internal sealed class TimelineEndpoint(
     private JsonObject Page(TimelineRequest asked, EntryRights rights, TimelineEntry? outage, WorkBudget budget)
     {
         JsonArray entries = [];
+        var changes = new Dictionary<Slot, JsonObject>();
         if (outage is not null) entries.Add((JsonNode)ToJson(outage));
         Position last = new(queen.Store.Revision.Value, long.MaxValue - 1);
         long bytes = 0, lastStep = budget.Steps + ComparisonBudget.MaxSteps;
@@ -129,9 +130,21 @@ internal sealed class TimelineEndpoint(
             if ((gap ?? reader.EntryOf(slot!, budget)) is not { } entry) continue;
             // The paths can be much longer than the record.
             bytes += entry.Changes.Sum(change => change.Path.Length);
-            entries.Add((JsonNode)ToJson(rights.WithAllowedLines(entry)));
+            JsonObject json = ToJson(rights.WithAllowedLines(entry));
+            if (slot is { IsWrite: true }) json["change"] = DescribeChange(slot, rights, changes, budget);
+            entries.Add((JsonNode)json);
         }
         return new JsonObject { ["entries"] = entries };
+    }
+
+    /// <param name="known">The descriptions for the writes of the changes that this page has met.</param>
+    private JsonNode DescribeChange(Slot write, EntryRights rights, Dictionary<Slot, JsonObject> known, WorkBudget budget)
+    {
+        if (known.TryGetValue(write, out JsonObject? description)) return description.DeepClone();
+        Slot[] visible = [.. reader.FindChange(write, budget).Where(rights.Allows)];
+        description = new Change([.. visible.Select(RecordEntries.Outline)]).ToJson();
+        foreach (Slot slot in visible) known[slot] = description;
+        return description.DeepClone();
     }
 
     /// <summary>The history of a namespace includes the pushes of the images that its pods have.</summary>

@@ -15,6 +15,17 @@ internal sealed class TimelineReader(TimelineKeeper? keeper, StorageCodec codec)
         SlotsOf(query, Position.End).Where(slot => slot.Type != RecordType.Thinned).TakeWhile(_ => query.Budget?.IsSpent != true)
             .Select(slot => EntryOf(slot, query.Budget)).OfType<TimelineEntry>();
 
+    public IReadOnlyList<TimelineEntry> ReadChange(long revision, WorkBudget budget)
+    {
+        Slot[] writes = keeper is null ? [] : new ChangeFinder(keeper.Store, codec, budget).Find(revision);
+        bool isByTime = writes is [{ Writer.Kind: WriterKind.Program }, ..];
+        IEnumerable<TimelineEntry> entries = budget.Each(writes).Select(slot => EntryOf(slot, budget)).OfType<TimelineEntry>();
+        return [.. entries.Select(entry => entry with { IsGroupedByTime = isByTime })];
+    }
+
+    /// <summary>The writes of the same change, oldest first.</summary>
+    public Slot[] FindChange(Slot write, WorkBudget budget) => new ChangeFinder(keeper!.Store, codec, budget).Find(write);
+
     /// <summary>The records before a position that may be entries, newest first.</summary>
     public IEnumerable<Slot> SlotsOf(TimelineQuery query, Position before)
     {

@@ -140,7 +140,10 @@ public sealed class ApiRequest(HttpContext http, string path, ApiLimits limits, 
     }
 
     /// <summary>The author of this request's writes. With impersonation, it names both users.</summary>
-    public Author Author => Author.Of(IsImpersonated ? $"{Authenticated!.Name} as {User.Name}" : User.Name, FieldManager);
+    public Author Author => Author.Of(IsImpersonated ? $"{Authenticated!.Name} as {User.Name}" : User.Name, FieldManager, ChangeId);
+
+    /// <summary>Both hive and kubectl send one id with all requests of a command.</summary>
+    private string ChangeId => Http.Request.Headers["Hive-Change"] is [{ } own] ? own : Http.Request.Headers["Kubectl-Session"].ToString();
 
     private bool IsImpersonated => Term is null && Authenticated is { } caller && caller.Name != User.Name;
 

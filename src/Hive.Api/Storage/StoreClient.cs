@@ -80,11 +80,12 @@ public sealed class StoreClient(IQueen queen, ApiLimits limits, TimeProvider tim
         }
     }
 
-    /// <summary>Leaves out the author while a member cannot read it.</summary>
-    private Command WithinLevel(Command command) =>
-        command is MutateCommand { Author: not null } authored && queen.Status.Level < Author.Level
-            ? authored with { Author = null }
-            : command;
+    /// <summary>Leaves out the author, or the id of its change, while a member cannot read it.</summary>
+    private Command WithinLevel(Command command)
+    {
+        if (command is not MutateCommand { Author: { } author } authored || queen.Status.Level >= Author.ChangeIdLevel) return command;
+        return authored with { Author = queen.Status.Level < Author.Level ? null : Author.Of(author.User, author.Program) };
+    }
 
     private Command Fenced(Command command) => Term is { } term ? queen.InTerm(term, command) : command;
 

@@ -36,7 +36,13 @@ public sealed class KubernetesClient(QueenPool pool, string prefix = "") : IDisp
     /// <summary>
     /// Uses the same connections with another path prefix. Dispose only one of the two clients.
     /// </summary>
-    public KubernetesClient Below(string other) => new(pool, other);
+    public KubernetesClient Below(string other) => new(pool, other) { ChangeId = ChangeId };
+
+    /// <summary>
+    /// The timeline groups the writes with the same id into one change. An id has at most 64 letters,
+    /// digits and dashes. Without an id, the writes are grouped by time.
+    /// </summary>
+    public string? ChangeId { get; set; }
 
     /// <summary>The queens that it uses.</summary>
     public QueenPool Pool => pool;
@@ -238,11 +244,12 @@ public sealed class KubernetesClient(QueenPool pool, string prefix = "") : IDisp
     private Task<PoolResult> OpenWatchAsync(string path, string accept, CancellationToken cancellation) =>
         pool.WatchAsync(queen => Request(queen, HttpMethod.Get, prefix + path, null, Json, accept), cancellation);
 
-    private static HttpRequestMessage Request(Uri queen, HttpMethod method, string path, byte[]? body, string contentType, string accept)
+    private HttpRequestMessage Request(Uri queen, HttpMethod method, string path, byte[]? body, string contentType, string accept)
     {
         var request = new HttpRequestMessage(method, new Uri(queen, path));
         request.Headers.TryAddWithoutValidation("Accept", accept);
         request.Headers.UserAgent.Add(new ProductInfoHeaderValue("hive", HiveVersion.Text));
+        if (ChangeId is not null && method != HttpMethod.Get) request.Headers.TryAddWithoutValidation("Hive-Change", ChangeId);
         if (body is not null)
         {
             request.Content = new ByteArrayContent(body);

@@ -8,8 +8,16 @@ public sealed class Author : IEquatable<Author>
     /// <summary>The first level that can read a command with an author.</summary>
     public const FormatLevel Level = FormatLevel.Authors;
 
+    /// <summary>The first level at which no member shows the id of a change as a part of the program's name.</summary>
+    public const FormatLevel ChangeIdLevel = FormatLevel.Histories;
+
+    public const int LongestChangeId = 64;
+
     /// <summary>Longer names are cut.</summary>
     public const int LongestName = 256;
+
+    /// <summary>The id of a change follows the program after this character, in the log and in the timeline.</summary>
+    public const char IdSeparator = '\n';
 
     /// <summary>The controllers, and the API server itself.</summary>
     public static readonly Author Hive = new(default, default);
@@ -19,7 +27,10 @@ public sealed class Author : IEquatable<Author>
     public string User => Encoding.UTF8.GetString(EncodedUser.Span);
 
     /// <summary>The client that the user wrote with, such as <c>kubectl-patch</c>.</summary>
-    public string Program => Encoding.UTF8.GetString(EncodedProgram.Span);
+    public string Program => Encoding.UTF8.GetString(EncodedProgram.Span).Split(IdSeparator)[0];
+
+    /// <summary>The id that the client has sent with all writes of one command. Empty if it has sent none.</summary>
+    public string ChangeId => Encoding.UTF8.GetString(EncodedProgram.Span).Split(IdSeparator) is [_, var id] ? id : "";
 
     public bool IsHive => EncodedUser.IsEmpty;
 
@@ -27,7 +38,13 @@ public sealed class Author : IEquatable<Author>
 
     internal ReadOnlyMemory<byte> EncodedProgram { get; }
 
-    public static Author Of(string user, string program) => new(Encode(user), Encode(program));
+    /// <param name="changeId">It is ignored unless it has only letters, digits and dashes.</param>
+    public static Author Of(string user, string program, string changeId = "")
+    {
+        byte[] name = Encode(program.Replace(IdSeparator, ' '));
+        bool hasId = changeId.Length is > 0 and <= LongestChangeId && changeId.All(one => char.IsAsciiLetterOrDigit(one) || one == '-');
+        return new(Encode(user), hasId ? (byte[])[.. name, (byte)IdSeparator, .. Encode(changeId)] : name);
+    }
 
     public bool Equals(Author? other) =>
         other is not null && EncodedUser.Span.SequenceEqual(other.EncodedUser.Span)

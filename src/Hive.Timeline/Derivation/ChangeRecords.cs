@@ -55,6 +55,7 @@ public static class ChangeRecords
         {
             User = applied.Author is { IsHive: true } ? TimelineRecord.HiveUser : applied.Author?.User ?? "",
             Program = applied.Author?.Program ?? "",
+            ChangeId = applied.Author?.ChangeId ?? "",
         };
 
     /// <summary>A change of settings is one of the queens' own records, and has no versions.</summary>

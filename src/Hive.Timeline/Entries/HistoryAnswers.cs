@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Hive.Primitives;
@@ -22,6 +23,34 @@ public sealed record ListedEntry(
     string Program, string Summary, IReadOnlyList<ListedChange> Changes, IReadOnlyList<string> Lines, Undo? Undo)
 {
     public bool IsWrite => Type is "created" or "changed" or "deleted";
+
+    /// <summary>Null if this is no write of an object, or if the queen has a release before 0.4.0.</summary>
+    public ChangeMark? Change { get; init; }
+}
+
+/// <summary>The <see cref="Timeline.Change"/> that a listed write belongs to.</summary>
+/// <param name="Summary">Null for a change of one object.</param>
+/// <param name="Undo">The command. Null for a change of one object, and for a first deployment.</param>
+public sealed record ChangeMark(long Number, int Objects, string? Summary, string? Undo);
+
+/// <summary>The answer of <c>/hive/v1/change</c>: a change, and the steps that would take it back now.</summary>
+/// <param name="Notes">What else the undo does, and what it cannot take back.</param>
+public sealed record ChangePlan(
+    long Number, DateTimeOffset Time, string User, string Summary, IReadOnlyList<UndoStep> Steps, IReadOnlyList<string> Notes)
+{
+    public static ChangePlan Read(JsonNode? answer) => LenientJson.Read(answer, HistoryJson.Default.ChangePlan);
+
+    public JsonNode ToJson() => JsonSerializer.SerializeToNode(this, HistoryJson.Default.ChangePlan)!;
+}
+
+/// <param name="Action">One of the constants. It stays a text, so that a client can refuse an action of a later release.</param>
+/// <param name="Revision">For <see cref="Restore"/>, the revision whose state the object gets.</param>
+public sealed record UndoStep(string Action, [property: JsonPropertyName("object")] ObjectName Subject, long Revision = 0)
+{
+    public const string Restore = "restore", Delete = "delete";
+
+    /// <summary>A rollout of a workload, or the deletion of a pod that its controller then replaces. These steps come last.</summary>
+    public const string Restart = "restart";
 }
 
 /// <summary>A changed field of a <see cref="ListedEntry"/>.</summary>
@@ -52,4 +81,5 @@ public sealed record ObjectVersion(long Revision, DateTimeOffset? Time, bool Del
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, MaxDepth = DeepJson.Depth)]
 [JsonSerializable(typeof(TimelinePage))]
 [JsonSerializable(typeof(VersionList))]
+[JsonSerializable(typeof(ChangePlan))]
 internal sealed partial class HistoryJson : JsonSerializerContext;

@@ -23,4 +23,7 @@ public interface ITimeline
 {
     /// <summary>The newest entry comes first. Entries are read as the caller enumerates them.</summary>
     IEnumerable<TimelineEntry> Read(TimelineQuery query);
+
+    /// <summary>The writes of the change that has a write at this revision, oldest first. Empty if they are not known.</summary>
+    IReadOnlyList<TimelineEntry> ReadChange(long revision, WorkBudget budget) => [];
 }

@@ -46,6 +46,42 @@ public static class RecordEntries
         }
     }
 
+    /// <summary>The entry of a write as far as the index knows it, without its author and its fields.</summary>
+    public static TimelineEntry Outline(Slot write)
+    {
+        KindCatalog.BuiltIn.TryFindStored(write.Family.QualifiedResource, out KindDefinition? kind);
+        return new TimelineEntry(write.Revision, write.Time, TypeOf(write.Type)!.Value, NameOf(write.Family, write.Name, kind, null))
+        {
+            IsGroupedByTime = write.Writer.Kind == WriterKind.Program,
+        };
+    }
+
+    /// <summary>Finds what a write has in common with the others of its change.</summary>
+    public static Writer WriterOf(TimelineRecord record, Slot write, EncryptionKeys keys)
+    {
+        if (record.ChangeId.Length > 0) return Writer.OfCommand(record.User, record.ChangeId);
+        var byTime = Writer.OfProgram(record.User, record.Program, write.Family.Namespace);
+        if (byTime == Writer.Nobody || Writer.FamilyOf(record.Program) != "HELM") return byTime;
+        ObjectMeta? metadata = ReadMetadata(Decrypt(record.After ?? record.Before, keys), write.Family);
+        if (HelmRelease.RecordOf(Outline(write).Subject!) is var (recorded, _))
+        {
+            bool isUninstall = write.Type == RecordType.Changed && metadata?.Labels.Get("status") == "uninstalling";
+            return Writer.OfRelease(record.User, write.Family.Namespace, recorded, write.Type == RecordType.Created || isUninstall);
+        }
+        if (metadata?.Annotations.Get("meta.helm.sh/release-name") is not { } release) return byTime;
+        return Writer.OfRelease(record.User, metadata.Annotations.Get("meta.helm.sh/release-namespace") ?? "", release, isStart: false);
+    }
+
+    private static ObjectMeta? ReadMetadata(ReadOnlyMemory<byte> stored, ObjectFamily family)
+    {
+        if (stored.IsEmpty || CountTokens(stored.Span) > ComparisonBudget.MaxTokens) return null;
+        if (KindCatalog.BuiltIn.TryFindStored(family.QualifiedResource, out KindDefinition? kind))
+        {
+            return kind.ReadStored(stored) is { Ok: true } read ? read.Value.Metadata : null;
+        }
+        return Parse(stored, null)?["metadata"] is { } metadata ? HiveJson.Read<ObjectMeta>(HiveJson.WriteNode(metadata)).Value : null;
+    }
+
     private static bool IsMalformed(Exception failure) =>
         failure is JsonException or InvalidOperationException or ArgumentException or FormatException or OverflowException;
 

@@ -36,6 +36,9 @@ public sealed record TimelineEntry(long Revision, DateTimeOffset Time, EntryType
     /// <summary>The last lines of a crashed container.</summary>
     public IReadOnlyList<string> Lines { get; init; } = [];
 
+    /// <summary>For a write of a <see cref="Change"/>: only its time links it to the other writes.</summary>
+    public bool IsGroupedByTime { get; init; }
+
     /// <summary>Null unless the entry is a change or a deletion.</summary>
     public Undo? Undo => Subject is not null && Type is EntryType.Changed or EntryType.Deleted
         ? new Undo(Subject, Revision - 1, Type == EntryType.Deleted)

@@ -7,11 +7,14 @@ namespace Hive.Timeline;
 /// <param name="IsDeleted">The change was the object's deletion.</param>
 public sealed record Undo(ObjectName Target, long Revision, bool IsDeleted = false)
 {
+    /// <summary>The number of the change, if the command takes all of it back. The target is then one of its objects.</summary>
+    public long? Change { get; init; }
+
     /// <summary>An undo that is read from an answer has the server's command, and an empty target.</summary>
     public string Command
     {
-        get => field ?? (IsDeleted
-            ? ShellCommand.Of($"hive undelete {WordsOf(Target)}").ToString()
+        get => field ?? (Change is { } number ? Timeline.Change.CommandFor(number)
+            : IsDeleted ? ShellCommand.Of($"hive undelete {WordsOf(Target)}").ToString()
             : ShellCommand.Of($"hive rollback {WordsOf(Target)} --to {Revision} {Scope}").ToString());
         init;
     }
@@ -25,5 +28,10 @@ public sealed record Undo(ObjectName Target, long Revision, bool IsDeleted = fal
         name.Namespace.Length == 0 ? ShellCommand.Of($"{name}") : ShellCommand.Of($"-n {name.Namespace} {name}");
 
     /// <summary>The form in the answers of the API server.</summary>
-    public JsonObject ToJson() => new() { ["command"] = Command, ["path"] = Target.Path, ["revision"] = Revision };
+    public JsonObject ToJson()
+    {
+        var json = new JsonObject { ["command"] = Command, ["path"] = Target.Path, ["revision"] = Revision };
+        if (Change is { } number) json["change"] = number;
+        return json;
+    }
 }

@@ -35,6 +35,12 @@ public sealed class Slot
     /// <summary>True if the record has the versions before and after a write.</summary>
     public bool IsVersion => Type is RecordType.Created or RecordType.Changed or RecordType.Deleted or RecordType.Unlisted;
 
+    /// <summary>True for a creation, change or deletion of an object that is an entry.</summary>
+    public bool IsWrite => Type is RecordType.Created or RecordType.Changed or RecordType.Deleted && Name.Length > 0;
+
+    /// <summary>It is filled when the record is first read, so that the search for a change reads each record once.</summary>
+    public Writer Writer { get; set; }
+
     internal bool IsDropped { get; set; }
 
     /// <summary>The history of a namespace includes the Namespace object.</summary>

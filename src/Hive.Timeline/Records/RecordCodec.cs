@@ -93,7 +93,8 @@ public static class RecordCodec
     /// <summary>The new version is stored without the bytes that it shares with the old one at both ends.</summary>
     private static void WriteBody(TimelineRecord record, BinaryWriter writer)
     {
-        foreach (string text in (ReadOnlySpan<string>)[record.User, record.Program, record.Summary]) writer.Write(text);
+        string program = record.ChangeId.Length == 0 ? record.Program : $"{record.Program}{Author.IdSeparator}{record.ChangeId}";
+        foreach (string text in (ReadOnlySpan<string>)[record.User, program, record.Summary]) writer.Write(text);
         writer.Write7BitEncodedInt(record.Lines.Count);
         foreach (string line in record.Lines) writer.Write(line);
         WriteVersion(record.Before, default, writer);
@@ -118,6 +119,7 @@ public static class RecordCodec
     {
         using var reader = new BinaryReader(new MemoryStream(body.Array!, body.Offset, body.Count));
         var record = new TimelineRecord(head) { User = reader.ReadString(), Program = reader.ReadString(), Summary = reader.ReadString() };
+        if (record.Program.Split(Author.IdSeparator) is [var program, var id]) record = record with { Program = program, ChangeId = id };
         var lines = new List<string>();
         for (int left = reader.Read7BitEncodedInt(); left > 0; left--) lines.Add(reader.ReadString());
         KeyValue? before = ReadVersion(head.Key, default, body, reader);

@@ -37,6 +37,9 @@ public sealed record TimelineRecord(RecordHead Head)
 
     public string Program { get; init; } = "";
 
+    /// <inheritdoc cref="Author.ChangeId"/>
+    public string ChangeId { get; init; } = "";
+
     public string Summary { get; init; } = "";
 
     public IReadOnlyList<string> Lines { get; init; } = [];

@@ -23,6 +23,8 @@ internal sealed class CommandContext
     public static readonly Option<string?> Namespace = new("--namespace", "-n") { Description = "Namespace" };
     public static readonly Option<bool> AllNamespaces = new("--all-namespaces", "-A") { Description = "All namespaces" };
 
+    private const int ChangeIdLength = 12;
+
     private readonly KubernetesClient? _client;
 
     /// <param name="client">Null if the cluster is only a store.</param>
@@ -60,6 +62,7 @@ internal sealed class CommandContext
         if (expiry is not null) ConsoleReporter.Instance.Warn(expiry);
         if (chosen.NeedsLogin) profile = profile with { Token = await LoginSession.TokenAsync(profile) };
         using KubernetesClient? client = profile.Queens.Count == 0 ? null : KubernetesClient.Connect(profile, prefix);
+        client?.ChangeId = Guid.NewGuid().ToString("N")[..ChangeIdLength];
         return await work(new CommandContext(profile, file, client));
     });
 

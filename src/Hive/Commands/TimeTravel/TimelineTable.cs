@@ -12,6 +12,9 @@ internal sealed class TimelineTable(bool objects, bool namespaces, bool wide)
 {
     private const int DetailsShown = 4, LongestValue = 60, LongestLine = 160;
 
+    /// <summary>The changes that a newer row has named.</summary>
+    private readonly HashSet<long> _told = [];
+
     public void Print(TextWriter output, IEnumerable<ListedEntry> entries)
     {
         string[] header = ["REVISION", "TIME", "BY", .. objects ? ["OBJECT"] : Array.Empty<string>(), "WHAT"];
@@ -46,6 +49,10 @@ internal sealed class TimelineTable(bool objects, bool namespaces, bool wide)
         if (isCut) yield return $"({changes.Length - DetailsShown} more lines; -o wide shows them)";
         foreach (string line in wide ? lines : lines.TakeLast(DetailsShown)) yield return line;
         if (wide && entry.Undo?.Command is { Length: > 0 } undo) yield return $"undo: {undo}";
+        if (entry.Change is { Undo: { } whole } mark && _told.Add(mark.Number))
+        {
+            yield return $"(change {mark.Number}: {mark.Summary}; `{whole}` undoes all of it)";
+        }
     }
 
     private IEnumerable<string> Describe(ListedChange change)

@@ -1,0 +1,112 @@
+using System.Text.Json.Nodes;
+using Hive.Api.Tests.Hosting;
+using Hive.Timeline;
+using Xunit;
+using static Hive.Api.Tests.Hosting.TimelineFixture;
+
+namespace Hive.Api.Tests;
+
+/// <summary>The timeline names the change of each write.</summary>
+public sealed class ChangeTests : IAsyncLifetime
+{
+    private const string Secrets = "/api/v1/namespaces/default/secrets";
+
+    private TimelineFixture _queen = null!;
+
+    private ApiFixture Api => _queen.Api;
+
+    public async Task InitializeAsync() => _queen = await StartAsync();
+
+    public async Task DisposeAsync() => await _queen.DisposeAsync();
+
+    [Theory]
+    [InlineData("Hive-Change")]
+    [InlineData("Kubectl-Session")]
+    public async Task Writes_with_one_id_stay_one_change_after_a_restart(string header)
+    {
+        await _queen.SetAsync("old", "1");
+        HttpClient command = ClientWith(header, "first");
+        await command.AskAsync($"PATCH {Maps}/old?fieldManager=script", 200, """{"data":{"value":"2"}}""");
+        long number = _queen.Revision;
+        await CreateAsync(ClientWith(header, "second"), Maps, "between");
+        await CreateAsync(command, Maps, "new");
+        await _queen.SettleAsync();
+
+        await _queen.RestartAsync();
+
+        JsonNode[] entries = await _queen.EntriesAsync("resource=configmaps");
+        Assert.Equal([number, number + 1, number, number - 1], entries.Select(entry => (long)entry["change"]!["number"]!));
+        Assert.Equal($"hive rollback --change {number}", $"{entries[0]["change"]!["undo"]}");
+        Assert.Equal("script", $"{entries[2]["program"]}");
+    }
+
+    [Fact]
+    public async Task With_an_older_member_the_log_has_the_author_and_no_id()
+    {
+        Api.Queen.Level = FormatLevel.Sessions;
+        HttpClient command = ClientWith("Hive-Change", "first");
+        await CreateAsync(command, Maps, "one");
+        await command.AskAsync($"PATCH {Maps}/one", 200, """{"data":{"value":"2"}}""");
+
+        JsonNode[] entries = await _queen.EntriesAsync("resource=configmaps");
+
+        Assert.Equal(["root", "root"], entries.Select(entry => $"{entry["user"]}"));
+        Assert.NotEqual((long)entries[0]["change"]!["number"]!, (long)entries[1]["change"]!["number"]!);
+    }
+
+    [Fact]
+    public async Task A_change_counts_only_the_objects_that_the_caller_may_read()
+    {
+        HttpClient ada = await Api.GrantAsync("ada", "default", Grants.Rule("list", "", "configmaps"));
+        HttpClient command = ClientWith("Hive-Change", "first");
+        await CreateAsync(command, Secrets, "hidden");
+        await CreateAsync(command, Maps, "shown");
+
+        JsonNode ofAda = Assert.Single(await _queen.EntriesAsync("namespace=default&resource=configmaps", ada));
+        JsonNode ofAdmin = Assert.Single(await _queen.EntriesAsync("namespace=default&resource=configmaps"));
+
+        Assert.Equal($$"""{"number":{{_queen.Revision}},"objects":1}""", ofAda["change"]!.ToJsonString());
+        Assert.Equal(2, (int)ofAdmin["change"]!["objects"]!);
+        Assert.Null(ofAdmin["change"]!["undo"]);
+    }
+
+    [Fact]
+    public async Task The_writes_of_too_large_a_command_stand_alone()
+    {
+        HttpClient command = ClientWith("Hive-Change", "first");
+        for (int made = 0; made <= ChangeGrouping.MostWrites; made++) await CreateAsync(command, Maps, $"map-{made}");
+
+        foreach (int asked in (int[])[0, ChangeGrouping.MostWrites / 2, ChangeGrouping.MostWrites])
+        {
+            JsonNode entry = Assert.Single(await _queen.EntriesAsync($"namespace=default&resource=configmaps&name=map-{asked}"));
+            Assert.Equal(1, (int)entry["change"]!["objects"]!);
+        }
+    }
+
+    [Fact]
+    public async Task Each_revision_of_a_Helm_release_is_one_change()
+    {
+        HttpClient helm = ClientWith("User-Agent", "Helm/3.17.0");
+        await CreateAsync(helm, Secrets, HelmRelease.NameOfRecord("shop", 1));
+        await helm.AskAsync($"POST {Maps}?fieldManager=helm", 201, """
+            {"metadata":{"name":"one","annotations":{"meta.helm.sh/release-name":"shop","meta.helm.sh/release-namespace":"default"}}}
+            """);
+        await CreateAsync(helm, Secrets, HelmRelease.NameOfRecord("shop", 2));
+        await helm.AskAsync($"PATCH {Maps}/one?fieldManager=helm", 200, """{"data":{"value":"2"}}""");
+
+        JsonNode[] entries = await _queen.EntriesAsync("resource=configmaps");
+
+        Assert.Equal(["upgraded the release shop to revision 2", "installed the release shop"],
+            entries.Select(entry => $"{entry["change"]!["summary"]}"));
+    }
+
+    private static Task<JsonNode> CreateAsync(HttpClient client, string collection, string name) =>
+        client.AskAsync($"POST {collection}", 201, $$$"""{"metadata":{"name":"{{{name}}}"}}""");
+
+    private HttpClient ClientWith(string header, string value)
+    {
+        HttpClient client = Api.Client(Api.Authority.Issue("root", "system:masters"));
+        client.DefaultRequestHeaders.Add(header, value);
+        return client;
+    }
+}
