@@ -102,6 +102,8 @@ internal sealed class UndoEndpoint(
         answer["notes"] = new JsonArray([.. new[]
         {
             HelmRelease.Installing(then) is { } release ? HelmRelease.Reminder(release) : null,
+            HelmRelease.Recorded(then) is { } recorded ? HelmRelease.RecordWarning(recorded) : null,
+            now is null && Finalizers.DescribeWork(then) is { } work ? $"{name}: {work}." : null,
             now is not null && !JsonNode.DeepEquals(now["metadata"]?["uid"], then["metadata"]?["uid"])
                 ? "The object was deleted and created again since then. This overwrites the newer one."
                 : null,

@@ -88,7 +88,9 @@ internal sealed class CopyPlanner
             saved = saved.Clone();
             saved.Json.Remove("status");
         }
-        return Creation(saved) with { TakesFormerVolume = _choices.IsUndo && saved.VolumeName.Length > 0 };
+        CopyStep creation = Creation(saved) with { TakesFormerVolume = _choices.IsUndo && saved.VolumeName.Length > 0 };
+        if (!_choices.IsUndo || Finalizers.DescribeWork(CopyForms.Portable(saved).Json) is null) return creation;
+        return creation with { Note = $"{creation.Note}; {Finalizers.DescribeWork(saved.Json)}".TrimStart(';', ' ') };
     }
 
     private CopyStep Creation(SavedObject saved)
