@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using System.Text.RegularExpressions;
 using Hive.Diagnoses;
 using Hive.Timeline;
 
@@ -22,7 +23,7 @@ public sealed record Topic(string Namespace, string Name, bool IsWarning = false
 }
 
 /// <summary>A diagnosis in the form that leaves the cluster. Only <see cref="Details"/> quotes programs and changed values.</summary>
-public sealed record Alert(Topic Topic, string Rule, string Symptom, string Cause = "", string Remedy = "")
+public sealed partial record Alert(Topic Topic, string Rule, string Symptom, string Cause = "", string Remedy = "")
 {
     /// <summary>These warnings describe a choice, planned work or the past, so they need no message.</summary>
     private static readonly string[] Untold = ["no-backups", "node-was-lost", "upgrade-unfinished"];
@@ -84,7 +85,11 @@ public sealed record Alert(Topic Topic, string Rule, string Symptom, string Caus
 
     private static string WithoutValues(string change)
     {
-        string field = change.Split([" from ", " to "], StringSplitOptions.None)[0];
+        string field = ValueStart().Split(change, 2)[0];
         return field.Split(' ') is [.., "its", "image" or "replicas"] ? change : field;
     }
+
+    /// <summary>The revision of a Helm release is no value of a field.</summary>
+    [GeneratedRegex(@" from |(?<! upgraded the release \S+) to ")]
+    private static partial Regex ValueStart();
 }

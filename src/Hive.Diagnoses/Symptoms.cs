@@ -29,12 +29,20 @@ internal static class Symptoms
     /// <summary>Joins the diagnoses that go back to one change. The one that knows most about the cause speaks for all.</summary>
     public static IEnumerable<Diagnosis> JoinByChange(IEnumerable<(Diagnosis Own, Finding Finding, TimelineEntry? Change)> all)
     {
-        static object KeyOf(Diagnosis own, TimelineEntry? change) =>
-            change is null || (change.Type == EntryType.Created && change.Subject == own.Subject)
-                ? own.Id
-                : (change.Revision, change.Subject);
+        var listed = all.ToList();
 
-        foreach (var same in all.GroupBy(one => (one.Own.Subject.Namespace, KeyOf(one.Own, one.Change))))
+        // A diagnosis whose undo is withdrawn still joins the others of its write.
+        ILookup<(long, ObjectName?), long> numbers = listed.Where(one => one is { Change: not null, Own.Undo.Change: not null })
+            .ToLookup(one => (one.Change!.Revision, one.Change.Subject), one => one.Own.Undo!.Change!.Value);
+
+        object KeyOf(Diagnosis own, TimelineEntry? write)
+        {
+            if (write is null || (write.Type == EntryType.Created && write.Subject == own.Subject)) return own.Id;
+            (long, ObjectName?) key = (write.Revision, write.Subject);
+            return numbers.Contains(key) ? numbers[key].First() : key;
+        }
+
+        foreach (var same in listed.GroupBy(one => (one.Own.Subject.Namespace, KeyOf(one.Own, one.Change))))
         {
             Diagnosis[] ranked =
                 [.. same.OrderBy(one => (one.Finding.IsEffect, one.Finding.IsSymptom, one.Own.Severity)).Select(one => one.Own)];

@@ -99,6 +99,7 @@ public sealed class StandardFeatures(FeatureOptions options) : FeatureSet
         };
         var logs = new RunningLogs(server.Storage, server.Dialer, api.Time);
         registry.Endpoints.Add(new WhyEndpoint(troubles, survey, logs, server.Store, api.Limits, api.Time));
+        registry.Endpoints.Add(new ChangeEndpoint(troubles, server.Store, api.Timeline));
         registry.Endpoints.Add(new RolloutEndpoint(troubles, survey, server.Store));
         registry.Endpoints.Add(new FactsEndpoint(survey));
         return (troubles, survey);

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 using Hive.Objects.Yaml;
+using Hive.Primitives;
 using Hive.Timeline;
 
 namespace Hive.Diagnoses.Tests;
@@ -15,6 +16,7 @@ internal sealed class World : IObjectSource, ITimeline
     private readonly SortedDictionary<string, HiveObject> _objects = new(StringComparer.Ordinal);
     private readonly List<TimelineEntry> _entries = [];
     private readonly Dictionary<long, HiveObject?> _earlier = [];
+    private readonly List<TimelineEntry[]> _changes = [];
 
     public World()
     {
@@ -77,6 +79,19 @@ internal sealed class World : IObjectSource, ITimeline
         var name = new ObjectName(kind.Group, kind.Version, kind.Plural, kind.Kind, value.Namespace, value.Name);
         _entries.Add(new TimelineEntry(Revision + 1, Now, type, name) { User = "ada", Changes = changes ?? [], Lines = lines });
     }
+
+    /// <summary>Makes one change of the writes, and returns its number. Other writes have no change.</summary>
+    public long Command(Action write, bool isByTime = false)
+    {
+        int before = _entries.Count;
+        write();
+        IEnumerable<TimelineEntry> own = _entries.Skip(before).Where(entry => entry.Subject!.Resource != "replicasets");
+        _changes.Add([.. own.Select(entry => entry with { IsGroupedByTime = isByTime })]);
+        return _changes[^1][0].Revision;
+    }
+
+    public IReadOnlyList<TimelineEntry> ReadChange(long revision, WorkBudget budget) =>
+        _changes.Find(change => change.Any(write => write.Revision == revision)) ?? [];
 
     public void SummarizeLast(string summary) => _entries[^1] = _entries[^1] with { Summary = summary };
 

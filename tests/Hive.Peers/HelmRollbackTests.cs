@@ -26,15 +26,33 @@ public sealed class HelmRollbackTests
         await UpgradeAsync(4);
         (await cluster.HiveAsync("rollback", "deployment/web", "-n", "web", "--to", then, "--yes")).Must();
         await UpgradeAsync(5);
+        await UndoLastUpgradeAsync();
+        await UpgradeAsync(5);
         (await cluster.KubectlAsync("delete", "namespace", "web")).Must();
         (await cluster.HiveAsync("undelete", "namespace/web")).Must();
         await UpgradeAsync(6);
 
+        async Task UndoLastUpgradeAsync()
+        {
+            string before = await HelmAsync("history", "web", "-o", "json");
+            await UpgradeAsync(7);
+            string history = (await cluster.HiveAsync("history", "deployment/web", "-n", "web", "-o", "json")).Must().Output;
+            JsonNode change = JsonNode.Parse(history)!["entries"]![0]!["change"]!;
+            Assert.Equal("upgraded the release web to revision 4", $"{change["summary"]}");
+
+            (await cluster.HiveAsync("rollback", "--change", $"{change["number"]}", "--yes")).Must();
+
+            Assert.Equal(before, await HelmAsync("history", "web", "-o", "json"));
+            Assert.Equal("web:5", await ImageAsync());
+        }
+
+        async Task<string> ImageAsync() =>
+            (await cluster.KubectlAsync("get", "deployment/web", "-n", "web", "-o", "jsonpath={..containers[0].image}")).Must().Output;
+
         async Task UpgradeAsync(int tag)
         {
             await HelmAsync("upgrade", "web", Chart, "--set", $"tag={tag}");
-            Assert.Equal($"web:{tag}",
-                (await cluster.KubectlAsync("get", "deployment/web", "-n", "web", "-o", "jsonpath={..containers[0].image}")).Must().Output);
+            Assert.Equal($"web:{tag}", await ImageAsync());
         }
 
         async Task<string> HelmAsync(params string[] words) => (await Tool.RunAsync(Servers.Program("helm"),

@@ -58,6 +58,7 @@ public static class Routes
         new("POST DELETE", "/hive/v1/browser-session", Authenticated, Plain, Writes, "a session with the caller's rights"),
         new("GET", "/hive/v1/keys", Roles, Plain, AsSecrets, "all keys and values of the store"),
         new("GET", "/hive/v1/timeline", Authenticated, Question, Writes, "entries of objects that the caller may read"),
+        new("GET", "/hive/v1/change", Authenticated, Question, Writes, "the writes of one command that the caller may read"),
         new("GET", "/hive/v1/timeline/records", Superusers, Plain, AsSecrets, "all records of the timeline"),
         new("POST", "/hive/v1/manifests", Authenticated, Plain, Writes, "only the body"),
         new("POST", "/hive/v1/editor/text", Authenticated, Question, Writes, "only the body"),

@@ -11,7 +11,7 @@ internal static class ChangeText
     public static string Of(Suspect suspect, ObjectName subject)
     {
         TimelineEntry entry = suspect.Entry;
-        string who = entry.User.Length > 0 ? entry.User : entry.Program.Length > 0 ? entry.Program : "somebody";
+        string who = AuthorOf(entry);
         if (suspect.Deed is { } deed) return $"{who} {deed}";
         bool isOwn = entry.Subject?.Path == subject.Path;
         string what = isOwn ? "it" : $"{entry.Subject}";
@@ -34,6 +34,19 @@ internal static class ChangeText
             _ => $"{who} changed {field}{(isShown ? $" from {Show(before)} to {Show(after)}" : "")}{more}",
         };
     }
+
+    /// <summary>Tells the command, and then one of its writes.</summary>
+    /// <param name="write">The sentence of that write. Null leaves it out.</param>
+    public static string Of(Change change, TimelineEntry entry, string? write)
+    {
+        string who = AuthorOf(entry);
+        return write?.StartsWith($"{who} ", StringComparison.Ordinal) == true
+            ? $"{who} {change.Summary}, and{write[who.Length..]}"
+            : $"{who} {change.Summary}";
+    }
+
+    private static string AuthorOf(TimelineEntry entry) =>
+        entry.User.Length > 0 ? entry.User : entry.Program.Length > 0 ? entry.Program : "somebody";
 
     /// <summary>The path without the steps that every such field has.</summary>
     private static string NameOf(FieldChange change)

@@ -64,13 +64,46 @@ internal sealed class Inquiry(ClusterView cluster, ITimeline timeline, Trouble t
         };
     }
 
-    /// <summary>For a trouble that each suspect could cause alone. Of several, none is blamed, and all are named.</summary>
+    /// <summary>
+    /// For a trouble that each suspect could cause alone. Suspects of one command count as one. Of several
+    /// commands, none is blamed, and all are named.
+    /// </summary>
     public Blame Only(IEnumerable<Suspect?> suspects)
     {
         Suspect[] all = [.. suspects.OfType<Suspect>().OrderByDescending(one => one.Entry.Revision)];
-        return all.Length < 2 ? Newest(all) : Blame.Open(all.Take(DiagnosisLimits.Names).Select(one =>
-            $"one of {all.Length} possible causes: {ChangeText.Of(one, trouble.Subject)}"
-            + (one.Entry.Undo is { } undo ? $" ({undo.Command})" : "")));
+        if (all.Length < 2) return Newest(all);
+        Suspect[][] rivals = [.. all.GroupBy(one => WholeChangeOf(one.Entry)?.Number ?? (object)one).Select(same => same.ToArray())];
+        if (rivals is [var ofOneCommand])
+        {
+            Suspect main = ofOneCommand.FirstOrDefault(one => one.Entry.Undo is not null) ?? ofOneCommand[0];
+            return Newest(main).With(ofOneCommand.Take(DiagnosisLimits.Names).Select(DescribePart)) with { HasRivals = true };
+        }
+        return Blame.Open(rivals.Take(DiagnosisLimits.Names).Select(rival => $"one of {rivals.Length} possible causes: {Describe(rival)}"));
+    }
+
+    /// <summary>Finds the change of a write. Returns null if the timeline names none.</summary>
+    public Change? FindChange(TimelineEntry write)
+    {
+        if (!IsWrite(write)) return null;
+        NamespaceView space = cluster.In(trouble.Subject.Namespace);
+        IReadOnlyList<TimelineEntry> writes = space.Once("change", write.Revision, () => timeline.ReadChange(write.Revision, space.Budget));
+        space.Budget.Spend(1 + writes.Count);
+        return writes.Any(one => one.Revision == write.Revision && one.Subject == write.Subject) ? new Change(writes) : null;
+    }
+
+    public ChangePlan PlanUndo(Change change) => cluster.In(trouble.Subject.Namespace)
+        .Once("undo", (change.Number, change.Writes[0].Subject, change.Writes.Count), () => ChangeUndo.Plan(cluster, timeline, change));
+
+    /// <summary>The change of a write, if it has several objects and can be taken back. Otherwise null.</summary>
+    private Change? WholeChangeOf(TimelineEntry entry) => FindChange(entry) is { Size: > 1, HasUndo: true } change ? change : null;
+
+    private string DescribePart(Suspect suspect) => $"in that change: {ChangeText.Of(suspect, trouble.Subject)}";
+
+    private string Describe(Suspect[] rival)
+    {
+        (TimelineEntry entry, string text) = (rival[0].Entry, ChangeText.Of(rival[0], trouble.Subject));
+        if (WholeChangeOf(entry) is { } change) return $"{ChangeText.Of(change, entry, text)} ({Change.CommandFor(change.Number)})";
+        return entry.Undo is { } undo ? $"{text} ({undo.Command})" : text;
     }
 
     private static bool IsWrite(TimelineEntry entry) =>

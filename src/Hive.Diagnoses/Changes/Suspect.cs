@@ -20,6 +20,9 @@ internal sealed record Blame(Since? Since, Undo? Undo, IReadOnlyList<string> Evi
     /// <summary>No change may be blamed, because there are several suspects, or one may be the repair.</summary>
     public bool IsFinal { get; init; }
 
+    /// <summary>Other writes of the same command could be the cause too, so <see cref="Since"/> must name only the command.</summary>
+    public bool HasRivals { get; init; }
+
     /// <summary>Replaces the remedy of the rule.</summary>
     public string? Remedy { get; init; }
 

@@ -21,26 +21,116 @@ internal static class UndoPlan
         bool isRefusal = trouble.Finding.Rule is "quota" or "limit-range" or "pod-security";
         bool isProven = isRefusal ? IsRefused(now, trouble) : IsDecided(trouble) && !AwaitsNewPods(now, trouble, entry.Subject);
         if (!isProven && Repairs.IsFresh(past, entry)) return Repairs.Awaited(blame, cluster, isGone: isRefusal);
+        Change? whole = FindWholeChange(past, blame, entry);
+        if (whole is not null) blame = Widen(past, blame, whole);
         if (blame.Undo is not { } undo) return blame;
         if (trouble.Symptom is { Finding: { Rule: "route-fails", Began: { } began } } route && entry.Time - began > DiagnosisLimits.Grace)
         {
-            return blame.With([$"an undo would not mend it: calls of {route.Subject} failed before this change"]) with { Undo = null };
+            return Withdraw(blame, $"an undo would not mend it: calls of {route.Subject} failed before this change");
         }
-        if (cluster.Before(entry) is not { } restored) return blame;
-        if (DropsClaims(cluster.Find(undo.Target), restored))
+        HiveObject[] restored = [.. ListRestored(past, whole, entry)];
+        if (restored.Length == 0) return blame;
+        if (restored.Any(one => DropsClaims(cluster.Find(cluster.NameOf(one)), one)))
         {
-            return blame.With(["an undo would delete claims, because whenScaled is Delete"]) with { Undo = null };
+            return Withdraw(blame, "an undo would delete claims, because whenScaled is Delete");
         }
-        if (FindLostKey(now, cluster.Find(undo.Target), restored) is { } lost) return blame.With([lost]) with { Undo = null };
-        NamespaceView after = now.With(restored);
-        bool staysRefused = isRefusal && IsRefused(after, trouble);
+        NamespaceView after = restored.Aggregate(now, (state, one) => state.With(one));
+        HashSet<ObjectName> deleted = whole is null ? [] : [.. NamesOf(past.PlanUndo(whole), UndoStep.Delete)];
+        string? lost = restored.Select(one => FindLostKey(after, cluster.Find(cluster.NameOf(one)), one, deleted)).OfType<string>()
+            .FirstOrDefault();
+        if (lost is not null) return Withdraw(blame, lost);
+
+        // The planned state still has the objects that the undo deletes, so the rules cannot judge it.
+        bool isJudged = deleted.All(name => HelmRelease.RecordOf(name) is not null);
+        bool staysRefused = isJudged && isRefusal && IsRefused(after, trouble);
         if (staysRefused && !isProven) return Repairs.Awaited(blame, cluster, isGone: true);
-        string? obstacle = staysRefused ? "its pods would still be refused"
-            : Remaining(now, after, trouble, undo) ?? ObstacleToStart(after, trouble, restored);
-        if (obstacle is not null) return blame.With([$"an undo would not mend it: {obstacle}"]) with { Undo = null };
-        return FurtherStep(now, trouble, entry) is { } step
-            ? blame with { Undo = null, Remedy = $"The undo needs a second step: {undo.Command} && {step}" }
-            : blame;
+        ObjectName target = restored.Select(cluster.NameOf).FirstOrDefault(name => name == trouble.Subject) ?? undo.Target;
+        string? obstacle = staysRefused ? "its pods would still be refused" : isJudged ? Remaining(now, after, trouble, target) : null;
+        obstacle ??= restored.Select(one => ObstacleToStart(after, trouble, one)).OfType<string>().FirstOrDefault();
+        if (obstacle is not null) return Withdraw(blame, $"an undo would not mend it: {obstacle}");
+        ShellCommand[] further = [.. whole is null ? ListRestartCommands(past, entry) : []];
+        if (FurtherStep(now, trouble, entry) is { } step) further = [.. further, step];
+        return further.Length == 0
+            ? blame
+            : blame with { Undo = null, Remedy = $"The undo needs a second step: {undo.Command} && {string.Join(" && ", further)}" };
+    }
+
+    /// <summary>An ordered set replaces the unready pod of an unfinished update, but waits for one whose update had finished.</summary>
+    public static Pod? FindStuckPod(NamespaceView space, StatefulSet set) =>
+        space.PodsOf(Workload.Of(set)!).FirstOrDefault(pod => Stays(set, pod));
+
+    /// <summary>Finds the change that must go back as a whole. Returns null if the undo of the one write is enough.</summary>
+    private static Change? FindWholeChange(Inquiry past, Blame blame, TimelineEntry entry)
+    {
+        bool isWithdrawn = entry.Undo is not null && blame.Undo is null;
+
+        // The creation of the failing object keeps its remedy, because a deletion would mend nothing.
+        bool isOwnCreation = entry.Type == EntryType.Created && entry.Subject == past.Trouble.Subject;
+        if (isWithdrawn || isOwnCreation || past.FindChange(entry) is not { HasUndo: true } change) return null;
+
+        // Writes that only their time links may be unrelated. They go back together only if several are suspects.
+        bool isOneCommand = change.Size > 1 && (blame.HasRivals || !change.IsGroupedByTime);
+        bool mayNeedRestart = MayNeedRestart(past, entry);
+        if (!isOneCommand && !(mayNeedRestart && change.Size == 1)) return null;
+        IReadOnlyList<UndoStep> steps = past.PlanUndo(change).Steps;
+        bool isPlainRollback = steps is [{ Action: UndoStep.Restore }];
+        return !isPlainRollback && steps.Any(step => step.Subject == entry.Subject) ? change : null;
+    }
+
+    /// <summary>Blames the whole command in place of one of its writes.</summary>
+    private static Blame Widen(Inquiry past, Blame blame, Change change)
+    {
+        TimelineEntry entry = blame.Entry!;
+        ChangePlan plan = past.PlanUndo(change);
+        IEnumerable<ObjectName> objects = plan.Steps.Where(step => step.Action != UndoStep.Restart).Select(step => step.Subject);
+        string[] others = [.. objects.Where(name => name != entry.Subject && HelmRelease.RecordOf(name) is null).Select(name => $"{name}")];
+        IEnumerable<string> caveats = plan.Notes.Where(note => note.StartsWith(Diagnosis.AlsoUndone, StringComparison.Ordinal));
+        if (others.Length > 0) caveats = caveats.Prepend($"{Diagnosis.AlsoUndone} the rest of that change: {Words.List(others)}");
+        string since = change.Size == 1 ? blame.Since!.Text : ChangeText.Of(change, entry, blame.HasRivals ? null : blame.Since!.Text);
+        TimelineEntry target = entry.Undo is null ? change.Objects.First(one => !one.IsCreated).First : entry;
+        return blame with
+        {
+            Since = blame.Since! with { Text = since },
+            Undo = target.Undo! with { Change = change.Number },
+            Evidence = [.. blame.Evidence.Union(caveats.Take(DiagnosisLimits.Names))],
+        };
+    }
+
+    private static Blame Withdraw(Blame blame, string reason) => blame with
+    {
+        Undo = null,
+        Evidence = [reason, .. blame.Evidence.Where(line => !line.StartsWith(Diagnosis.AlsoUndone, StringComparison.Ordinal))],
+    };
+
+    private static IEnumerable<ObjectName> NamesOf(ChangePlan plan, string action) =>
+        plan.Steps.Where(step => step.Action == action).Select(step => step.Subject);
+
+    /// <summary>The earlier versions that the undo writes, as far as they are known and concern the trouble's namespace.</summary>
+    private static IEnumerable<HiveObject> ListRestored(Inquiry past, Change? whole, TimelineEntry entry)
+    {
+        if (whole is null) return past.Cluster.Before(entry) is { } earlier ? [earlier] : [];
+        IEnumerable<ChangedObject> near = whole.Objects.IntersectBy(NamesOf(past.PlanUndo(whole), UndoStep.Restore), one => one.Name)
+            .Where(one => one.Name.Namespace.Length == 0 || one.Name.Namespace == past.Trouble.Subject.Namespace)
+            .Where(one => HelmRelease.RecordOf(one.Name) is null);
+        return near.Take(DiagnosisLimits.Entries).Select(one => past.Cluster.Before(one.First)).OfType<HiveObject>();
+    }
+
+    /// <summary>True if pods may keep the trouble after a rollback of the write. A crashing container restarts by itself.</summary>
+    private static bool MayNeedRestart(Inquiry past, TimelineEntry entry) => entry.Subject!.Resource switch
+    {
+        "configmaps" or "secrets" => past.Trouble.Finding is { IsSymptom: true } or { Rule: "readiness-probe" },
+        "statefulsets" => entry.Changes.Any(change => Fields.Has(change, "template")),
+        _ => false,
+    };
+
+    /// <summary>The commands for the restarts that must follow the rollback of one write.</summary>
+    private static IEnumerable<ShellCommand> ListRestartCommands(Inquiry past, TimelineEntry entry)
+    {
+        if (!MayNeedRestart(past, entry)) return [];
+        return NamesOf(past.PlanUndo(new Change([entry])), UndoStep.Restart).Take(DiagnosisLimits.Names).Select(name =>
+            name.Resource == "pods"
+                ? ShellCommand.Of($"hive delete {Undo.WordsOf(name)}")
+                : ShellCommand.Of($"hive restart {Undo.WordsOf(name)}"));
     }
 
     private static bool DropsClaims(HiveObject? present, HiveObject restored) =>
@@ -49,7 +139,7 @@ internal static class UndoPlan
         && then.Replicas < now.Replicas;
 
     /// <summary>Tells of a key that a workload needs, and that an undo would remove. Returns null if there is none.</summary>
-    private static string? FindLostKey(NamespaceView space, HiveObject? present, HiveObject restored)
+    private static string? FindLostKey(NamespaceView space, HiveObject? present, HiveObject restored, HashSet<ObjectName> deleted)
     {
         if (present is not (ConfigMap or Secret) || restored.Metadata.Annotations.ContainsKey(IObjectSource.Undecodable)) return null;
         HashSet<string> lost = [.. References.KeysOf(present).Except(References.KeysOf(restored))];
@@ -57,7 +147,7 @@ internal static class UndoPlan
         ObjectName name = space.Cluster.NameOf(present);
         IEnumerable<string> losses =
             from workload in space.Makers.With(StringMap.Empty)
-            where workload is not { Object: Job, Wanted: 0 }
+            where workload is not { Object: Job, Wanted: 0 } && !deleted.Contains(space.SubjectOf(workload))
             from used in space.Budget.Each(References.Of(workload.Template.Spec))
             where !used.IsOptional && lost.Contains(used.Key) && used.NameIn(space.Name) == name
             select $"an undo would remove the key {used.Key}, which {space.SubjectOf(workload)} needs";
@@ -79,18 +169,18 @@ internal static class UndoPlan
         && PodAdmission.Refusal(space, workload, workload.Template.Spec) is not null;
 
     /// <summary>Runs the trouble's rule again. Returns the cause if the trouble stays, or if another one takes its place.</summary>
-    private static string? Remaining(NamespaceView now, NamespaceView after, Trouble trouble, Undo undo)
+    private static string? Remaining(NamespaceView now, NamespaceView after, Trouble trouble, ObjectName target)
     {
         if (!IsDecided(trouble) || trouble.FoundBy is not { } rule) return null;
         if (rule == PodTroubles.Examine)
         {
             Pod pod = trouble.Pods[0];
-            if (undo.Target == trouble.Subject) pod = pod with { Spec = WorkloadIn(after, undo.Target)?.Template.Spec ?? pod.Spec };
+            if (target == trouble.Subject) pod = pod with { Spec = WorkloadIn(after, target)?.Template.Spec ?? pod.Spec };
             Finding? next = PodTroubles.Explain(new PodCase(after, pod));
-            bool stays = next?.Rule == trouble.Finding.Rule && (next.Key == trouble.Finding.Key || undo.Target == trouble.Subject);
+            bool stays = next?.Rule == trouble.Finding.Rule && (next.Key == trouble.Finding.Key || target == trouble.Subject);
             return stays ? next!.Cause : null;
         }
-        if (AwaitsNewPods(after, trouble, undo.Target)) return null;
+        if (AwaitsNewPods(after, trouble, target)) return null;
         Trouble[] left = [.. Examination.About(after, trouble.Subject, rule).Where(IsDecided)];
         if (left.Length == 0) return null;
         HashSet<string> others = [.. Examination.About(now, trouble.Subject, rule).Select(one => one.Id).Where(id => id != trouble.Id)];
@@ -113,16 +203,9 @@ internal static class UndoPlan
         bool isOfTemplate = entry.Changes.Any(change => Fields.Has(change, "template"));
         switch (space.Cluster.Find(entry.Subject!))
         {
-            case StatefulSet set when isOfTemplate:
-                return DeletionOfStuckPod(space, set);
             case CronJob { Status.Active: [var job, ..] } cron when isOfTemplate && trouble.Finding.Rule != "job-failed":
                 bool endsAnyway = cron.Spec.ConcurrencyPolicy == ConcurrencyPolicy.Replace || !trouble.IsFailure;
                 return endsAnyway ? null : ShellCommand.Of($"hive delete -n {space.Name} job/{job.Name}");
-            case ConfigMap or Secret when trouble.Finding.IsSymptom || trouble.Finding.Rule == "readiness-probe":
-                ObjectName? reader = new Surroundings(space, trouble).Names.FirstOrDefault(name => HasRead(space, name, entry));
-                if (reader is null) return null;
-                ShellCommand? deletion = space.Cluster.Find(reader) is StatefulSet ordered ? DeletionOfStuckPod(space, ordered) : null;
-                return deletion ?? ShellCommand.Of($"hive restart {Undo.WordsOf(reader)}");
             case PushedImage when trouble.Workload is { Object: Deployment or DaemonSet or StatefulSet } user:
                 ShellCommand? unsticking = user.Object is StatefulSet stuck ? DeletionOfStuckPod(space, stuck) : null;
                 bool restartsAnyway = trouble.Finding.Rule is "crash" or "init-crash" or "cannot-start";
@@ -134,18 +217,11 @@ internal static class UndoPlan
 
     private static ShellCommand? DeletionOfStuckPod(NamespaceView space, StatefulSet set)
     {
-        Pod? stuck = space.PodsOf(Workload.Of(set)!).FirstOrDefault(pod => Stays(set, pod));
+        Pod? stuck = FindStuckPod(space, set);
         return stuck is null ? null : ShellCommand.Of($"hive delete -n {space.Name} pod/{stuck.Name}");
     }
 
-    /// <summary>An ordered set replaces the unready pod of an unfinished update, but waits for one whose update had finished.</summary>
     private static bool Stays(StatefulSet set, Pod pod) => set.Spec.UpdateStrategy.Type == "OnDelete"
         ? Workload.VersionOf(pod) == set.Status.UpdateRevision
         : set.Spec.PodManagementPolicy != "Parallel" && PodStates.IsAwaited(pod) && Workload.VersionOf(pod) == set.Status.CurrentRevision;
-
-    /// <summary>True for a workload with a pod that has started since the change, and has its values in variables.</summary>
-    private static bool HasRead(NamespaceView space, ObjectName name, TimelineEntry entry) =>
-        name.Group == "apps" && WorkloadIn(space, name) is { } workload
-        && References.Of(workload.Template.Spec).Any(used => used.IsVariable && used.NameIn(space.Name) == entry.Subject)
-        && space.PodsOf(workload).Any(pod => pod.Metadata.CreationTimestamp >= Time.From(entry.Time));
 }

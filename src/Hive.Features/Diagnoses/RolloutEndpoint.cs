@@ -89,7 +89,7 @@ internal sealed class RolloutEndpoint(TroubleReports reports, ClusterSurvey surv
 
     private Outcome<RolloutList> Judge(ApiRequest request, RolloutQuestion question, ClusterFacts facts, WorkBudget budget)
     {
-        TroubleScene scene = reports.SceneOf(request.User, budget, facts);
+        TroubleScene scene = reports.SceneOf(request, budget, facts);
         if (request.Permit?.Revocation() is { } revoked) return revoked;
         if (!ReadInputs(request, question, scene.Objects, budget).TryGet(out List<HiveObject>? inputs, out StatusError? forbidden))
         {
@@ -101,7 +101,7 @@ internal sealed class RolloutEndpoint(TroubleReports reports, ClusterSurvey surv
         if (!rules.NeedsDiagnoses(states)) return new RolloutList(states);
 
         budget.Spend(inputs.OfType<Service>().LongCount() * states.Sum(state => state.Pods.Count));
-        return Diagnose(() => reports.SceneOf(request.User, budget, facts), rules, rules.WithServices(states));
+        return Diagnose(() => reports.SceneOf(request, budget, facts), rules, rules.WithServices(states));
     }
 
     /// <summary>A scene remembers the object that was asked about, so each object gets a new one.</summary>

@@ -3,6 +3,7 @@ using Hive.Api.Authorization;
 using Hive.Api.Callers;
 using Hive.Api.Drones;
 using Hive.Api.History;
+using Hive.Api.Http;
 using Hive.Api.Storage;
 using Hive.Diagnoses;
 using Hive.Primitives;
@@ -29,13 +30,16 @@ internal sealed class TroubleReports(
         return Diagnoser.Examine(scene.Cluster, scene.Past);
     }
 
-    /// <param name="user">Null for the cluster itself, which has all rights.</param>
-    public TroubleScene SceneOf(Caller? user, WorkBudget budget, ClusterFacts facts)
+    /// <param name="request">Null for the cluster itself, which has all rights.</param>
+    public TroubleScene SceneOf(ApiRequest? request, WorkBudget budget, ClusterFacts facts)
     {
+        Caller? user = request?.User;
         StoreSnapshot state = storage.Local;
         bool Allows(AccessRequest access) => user is null || authorizer.Decide(user, access).Allowed;
         var objects = new CallerObjects(storage, state, served.Current, Allows, budget);
-        ITimeline past = user is null ? timeline : new CallerTimeline(timeline, new EntryRights(authorizer, user, state));
+        ITimeline past = request is null
+            ? timeline
+            : new CallerTimeline(timeline, new EntryRights(authorizer, request.User, state)) { HasChanges = KnowsChanges(request) };
         var cluster = new ClusterView(objects, time.GetUtcNow())
         {
             Earlier = entry => Versions.Before(entry, budget),
@@ -47,4 +51,8 @@ internal sealed class TroubleReports(
         };
         return new TroubleScene(objects, cluster, past);
     }
+
+    /// <summary>The command line of a release before 0.4.0 has no <c>rollback --change</c>.</summary>
+    private static bool KnowsChanges(ApiRequest request) =>
+        request.Http.Request.Headers.UserAgent.ToString() is not ("hive/0.2.0" or "hive/0.3.0");
 }

@@ -54,7 +54,7 @@ internal sealed class WhyEndpoint(
 
     private Outcome<Report> Explain(ApiRequest request, ClusterFacts facts, WorkBudget budget)
     {
-        (CallerObjects objects, ClusterView cluster, ITimeline past) = reports.SceneOf(request.User, budget, facts);
+        (CallerObjects objects, ClusterView cluster, ITimeline past) = reports.SceneOf(request, budget, facts);
         if (request.Permit?.Revocation() is { } revoked) return revoked;
         return request.Path == Path ? Examine(request, objects, cluster, past) : Connect(request, objects, cluster, past);
     }

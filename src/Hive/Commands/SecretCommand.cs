@@ -86,7 +86,13 @@ internal static class SecretCommand
     {
         bool IsValue(Reference used) => used.Kind == KindOf<Secret>.Definition && used.Name == name && (used.Key == "" || used.Key == key);
 
-        HiveObject[] all =
+        return [.. (await ListWorkloadsAsync(objects)).Where(one => References.Of(WorkloadPods.TemplateOf(one)!.Spec).Any(IsValue))];
+    }
+
+    /// <summary>Lists all that runs pods, or will run some.</summary>
+    public static async Task<HiveObject[]> ListWorkloadsAsync(ObjectReader objects)
+    {
+        return
         [
             .. await objects.ListAsync<Deployment>(),
             .. await objects.ListAsync<StatefulSet>(),
@@ -96,12 +102,11 @@ internal static class SecretCommand
             .. (await objects.ListAsync<ReplicaSet>()).Where(set => set.Metadata.OwnerReferences.Count == 0),
             .. (await objects.ListAsync<Pod>()).Where(pod => !pod.Metadata.OwnerReferences.Any(IsListedAbove)),
         ];
-        return [.. all.Where(one => References.Of(WorkloadPods.TemplateOf(one)!.Spec).Any(IsValue))];
     }
 
     private static bool IsListedAbove(OwnerReference owner) => owner.ApiVersion is "apps/v1" or "batch/v1";
 
-    private static string Describe(HiveObject reader)
+    public static string Describe(HiveObject reader)
     {
         string title = ObjectReader.TitleOf(reader);
         return reader switch

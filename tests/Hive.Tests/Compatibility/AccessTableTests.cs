@@ -57,6 +57,7 @@ public sealed class AccessTableTests(SmallCluster small) : IClassFixture<SmallCl
         ("api GET /branches/nothing/version", $"anonymous {Known}"),
         ("api GET /why/default/nothing", Top),
         ("api GET /hive/v1/undo", Known),
+        ("api GET /hive/v1/change", Known),
         ("api GET /hive/v1/rollouts", Known),
         ("api GET /hive/v1/why", Known),
         ("api GET /hive/v1/why/connection", Known),

@@ -13,7 +13,9 @@ export function diagnosisOf(diagnosis, canUndo = true) {
   const { object, summary, cause, evidence = [], affected = [], affectedCount = affected.length, since, remedy, undo } = diagnosis;
   const others = affected.slice(0, AFFECTED).map((/** @type {any} */ one) => [linkOf(one), ' ']);
   return make('article', { className: isFailure(diagnosis) ? 'diagnosis' : 'diagnosis warning' },
-    make('div', { className: 'head' }, make('h3', {}, linkOf(object), ' ', make('span', {}, summary)), canUndo && undo && undoButton(undo)),
+    make('div', { className: 'head' }, make('h3', {}, linkOf(object), ' ', make('span', {}, summary)),
+      // The button restores one object, so it cannot take a whole change back.
+      canUndo && undo && !undo.change && undoButton(undo)),
     pairs([
       ['Cause', cause, 'cause'],
       ['Evidence', evidence.length > 0 && make('pre', {}, evidence.join('\n'))],

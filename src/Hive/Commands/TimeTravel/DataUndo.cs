@@ -20,6 +20,7 @@ internal sealed class DataUndo(CommandContext context, string[] only, bool hasMo
 {
     public async Task<int> RunAsync(UndoDialog dialog, CopyPlan plan, IReadOnlyList<RollbackTarget> targets)
     {
+        if (targets.Count == 0) throw new UsageException("--with-data needs an object that goes back; this change has only created some");
         Moment moment = targets.Select(target => target.Moment).MinBy(one => one.Revision);
         List<RollbackPlan> rollbacks = await PlanAsync(targets, moment);
         rollbacks.ForEach(Show);

@@ -3,6 +3,7 @@ using Hive.Client.Kubernetes;
 using Hive.Context;
 using Hive.Diagnoses;
 using Hive.Objects;
+using Hive.Operations.Verdicts;
 using Hive.Terminal;
 using Hive.Timeline;
 using Hive.Transfer.Copying;
@@ -32,6 +33,45 @@ internal sealed class InputNotes(CommandContext context, CopyPlan plan, Cancella
         {
             // The rollback itself does not need the timeline.
             await Console.Error.WriteLineAsync($"Warning: changes of Secrets, ConfigMaps and images are unknown: {refusal.Message}");
+        }
+    }
+
+    /// <summary>Names the workloads that may keep the values which the plan replaces, and returns them.</summary>
+    public async Task<List<WaitTarget>> PrintReadersAsync()
+    {
+        var readers = new List<WaitTarget>();
+        IEnumerable<CopyStep> inputs = plan.Steps
+            .Where(step => step is { Action: CopyAction.Replace, Object.Type: "Secret" or "ConfigMap" });
+        foreach (IGrouping<string, CopyStep> ofSpace in inputs.GroupBy(step => step.Object.Namespace))
+        {
+            HiveObject[] workloads = await ListUnchangedWorkloadsAsync(ofSpace.Key);
+            foreach (CopyStep step in ofSpace)
+            {
+                IReadOnlyList<FieldChange> fields = FieldChanges.OfObject(step.Present!.Json, step.Next!);
+                bool IsRead(Reference use) => (use.Kind.Kind, use.Name) == (step.Object.Kind, step.Object.Name) && fields.Any(use.Reads);
+                foreach (HiveObject reader in workloads.Where(one => References.Of(WorkloadPods.TemplateOf(one)!.Spec).Any(IsRead)))
+                {
+                    Console.WriteLine($"! {step.Object.Title}: {SecretCommand.Describe(reader)}");
+                    readers.Add(WaitTarget.Of(reader));
+                }
+            }
+        }
+        return readers;
+    }
+
+    private async Task<HiveObject[]> ListUnchangedWorkloadsAsync(string space)
+    {
+        bool GetsNewPods(HiveObject one) => plan.Changes.Any(step => step.Object.Uid == one.Metadata.Uid
+            && !JsonNode.DeepEquals(step.Next?["spec"]?["template"], step.Present?.Spec["template"]));
+
+        try
+        {
+            return [.. (await SecretCommand.ListWorkloadsAsync(new(context.Client, space, cancellation))).Where(one => !GetsNewPods(one))];
+        }
+        catch (RefusalException refusal)
+        {
+            await Console.Error.WriteLineAsync($"Warning: the readers of Secrets and ConfigMaps are unknown: {refusal.Message}");
+            return [];
         }
     }
 

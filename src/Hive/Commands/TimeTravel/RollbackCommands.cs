@@ -32,65 +32,111 @@ internal static class RollbackCommands
         Description = "TYPE NAME... or TYPE/NAME...; namespace/NAME means everything in the namespace",
         Arity = ArgumentArity.OneOrMore,
     };
+    private static readonly Argument<string[]> WhatOrNothing = new("what") { Description = What.Description };
+    private static readonly Option<string?> To = new("--to")
+    {
+        Description = $"The point in time to restore: {MomentText.Forms}. Default: before the object's last change",
+    };
+    private static readonly Option<long?> Change = new("--change")
+    {
+        Description = "Take back all that one command wrote, and restart its readers. Give the revision of any of its writes",
+    };
+    private static readonly Option<bool> Prune = new("--prune")
+    {
+        Description = "Also delete objects that were created in the namespace since then, except claims",
+    };
+    private static readonly Option<bool> PruneClaims = new("--prune-claims")
+    {
+        Description = "Also delete claims that were created in the namespace since then, with their volumes",
+    };
+    private static readonly Option<bool> Alone = new("--without-content")
+    {
+        Description = "Of a namespace, restore only its own labels and annotations",
+    };
 
     public static Command CreateRollback()
     {
-        var to = new Option<string?>("--to")
-        {
-            Description = $"The point in time to restore: {MomentText.Forms}. Default: before the object's last change",
-        };
-        var prune = new Option<bool>("--prune")
-        {
-            Description = "Also delete objects that were created in the namespace since then, except claims",
-        };
-        var pruneClaims = new Option<bool>("--prune-claims")
-        {
-            Description = "Also delete claims that were created in the namespace since then, with their volumes",
-        };
-        var alone = new Option<bool>("--without-content") { Description = "Of a namespace, restore only its own labels and annotations" };
         var command = new Command("rollback",
             "Restore objects, or a whole namespace, to an earlier state. Shows the changes, and asks before it makes them.\n"
             + "The files in volumes go back only with --with-data")
         {
-            What, to, CommandContext.Namespace, prune, pruneClaims, alone, WithData, Claims, NewVolumes, DryRun, Yes,
+            WhatOrNothing, To, Change, CommandContext.Namespace, Prune, PruneClaims, Alone, WithData, Claims, NewVolumes, DryRun, Yes,
         };
         WaitOptions.AddTo(command);
-        command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
+        command.Validators.Add(result =>
         {
-            var wait = WaitOptions.Of(parsed, parsed.GetValue(DryRun));
-            string[] claims = parsed.GetValue(Claims) ?? [];
-            if (claims.Length > 0 && !parsed.GetValue(WithData)) throw new UsageException("--claim needs --with-data");
-            CommandContext? past = parsed.GetValue(to) is { } when ? PastCluster.Open(context, when) : null;
-            ApiAnswer? kept = past is null ? null : await PastCluster.CheckAsync(past, cancellation);
-            if (kept is { Ok: false }) return CommandContext.Complain(kept, "the past");
-            Pruning pruning = (parsed.GetValue(prune) ? Pruning.Objects : 0) | (parsed.GetValue(pruneClaims) ? Pruning.Claims : 0);
-            IReadOnlyList<ObjectKey> keys = await HistoryCommand.KeysAsync(context, parsed, parsed.GetValue(What) ?? [], cancellation);
-            if (pruning != Pruning.None && parsed.GetValue(alone)) throw new UsageException("--without-content leaves nothing to prune");
-            if (pruning != Pruning.None && !keys.Any(key => key.IsNamespace))
-            {
-                await Console.Error.WriteLineAsync("Warning: nothing is pruned, because no namespace/NAME is given");
-            }
-            var source = new UndoSource(context, pruning, cancellation) { WithContent = !parsed.GetValue(alone) };
-            var targets = new List<RollbackTarget>();
-            foreach (ObjectKey key in keys)
-            {
-                RollbackTarget target = past is null
-                    ? await RollbackTarget.FindPreviousAsync(context, key, cancellation)
-                    : await RollbackTarget.FindAsync(context, key, parsed.GetValue(to)!, past, cancellation);
-                await source.AddAsync(key, target.Past);
-                if (target.Parts is { } parts) await source.AddPartsAsync(key.Namespace, parts, target.Past);
-                targets.Add(target);
-            }
-            var dialog = new UndoDialog(parsed.GetValue(DryRun), parsed.GetValue(Yes), parsed.GetValue(NewVolumes));
-            CopyPlan plan = await source.PlanAsync();
-            var notes = new InputNotes(context, plan, cancellation);
-            foreach (RollbackTarget target in targets) await notes.PrintAsync(target);
-            int code = parsed.GetValue(WithData)
-                ? await new DataUndo(context, claims, hasMoment: past is not null, cancellation).RunAsync(dialog, plan, targets)
-                : await dialog.RunAsync(context, plan, cancellation);
-            return await RolloutWait.FinishAsync(context, code, TargetsOf(plan), wait, cancellation);
-        }));
+            bool namesObjects = result.GetResult(WhatOrNothing)?.Tokens.Count > 0;
+            if (!namesObjects && result.GetResult(Change) is null) result.AddError("name the objects as TYPE/NAME, or give --change");
+        });
+        command.SetAction((parsed, cancellation) =>
+            CommandContext.RunAsync(parsed, context => RollBackAsync(context, parsed, cancellation)));
         return command;
+    }
+
+    private static async Task<int> RollBackAsync(CommandContext context, ParseResult parsed, CancellationToken cancellation)
+    {
+        var wait = WaitOptions.Of(parsed, parsed.GetValue(DryRun));
+        string[] claims = parsed.GetValue(Claims) ?? [];
+        if (claims.Length > 0 && !parsed.GetValue(WithData)) throw new UsageException("--claim needs --with-data");
+        CommandContext? past = parsed.GetValue(To) is { } when ? PastCluster.Open(context, when) : null;
+        ApiAnswer? kept = past is null ? null : await PastCluster.CheckAsync(past, cancellation);
+        if (kept is { Ok: false }) return CommandContext.Complain(kept, "the past");
+
+        Pruning pruning = (parsed.GetValue(Prune) ? Pruning.Objects : 0) | (parsed.GetValue(PruneClaims) ? Pruning.Claims : 0);
+        var source = new UndoSource(context, pruning, cancellation) { WithContent = !parsed.GetValue(Alone) };
+        ChangeRollback? change = await ReadChangeAsync(context, parsed, cancellation);
+        List<RollbackTarget> targets = change is null
+            ? await AddNamedAsync(context, parsed, source, past, cancellation)
+            : await change.AddToAsync(source);
+        CopyPlan plan = await source.PlanAsync();
+        var notes = new InputNotes(context, plan, cancellation);
+        foreach (RollbackTarget target in targets) await notes.PrintAsync(target);
+
+        var dialog = new UndoDialog(parsed.GetValue(DryRun), parsed.GetValue(Yes), parsed.GetValue(NewVolumes))
+        {
+            Restarts = change?.Restarts ?? [],
+        };
+        bool hasMoment = past is not null || change is not null;
+        int code = parsed.GetValue(WithData)
+            ? await new DataUndo(context, claims, hasMoment, cancellation).RunAsync(dialog, plan, targets)
+            : await dialog.RunAsync(context, plan, cancellation);
+        List<WaitTarget> awaited = [.. TargetsOf(plan)];
+        if (code == 0 && change is null) awaited.AddRange(await notes.PrintReadersAsync());
+        else if (code == 0 && !dialog.IsDryRun) code = await change!.RestartAsync(awaited);
+        return await RolloutWait.FinishAsync(context, code, awaited, wait, cancellation);
+    }
+
+    private static async Task<ChangeRollback?> ReadChangeAsync(CommandContext context, ParseResult parsed, CancellationToken cancellation)
+    {
+        if (parsed.GetValue(Change) is not { } revision) return null;
+        bool choosesObjects = parsed.GetValue(WhatOrNothing) is [_, ..] || parsed.GetValue(To) is not null
+            || parsed.GetValue(Prune) || parsed.GetValue(PruneClaims) || parsed.GetValue(Alone);
+        if (choosesObjects) throw new UsageException("--change chooses the objects and the moment; leave out names, --to and pruning");
+        return await ChangeRollback.ReadAsync(context, revision, cancellation);
+    }
+
+    /// <param name="past">Null if each object goes back by one version.</param>
+    private static async Task<List<RollbackTarget>> AddNamedAsync(
+        CommandContext context, ParseResult parsed, UndoSource source, CommandContext? past, CancellationToken cancellation)
+    {
+        IReadOnlyList<ObjectKey> keys = await HistoryCommand.KeysAsync(context, parsed, parsed.GetValue(WhatOrNothing) ?? [], cancellation);
+        bool prunes = parsed.GetValue(Prune) || parsed.GetValue(PruneClaims);
+        if (prunes && parsed.GetValue(Alone)) throw new UsageException("--without-content leaves nothing to prune");
+        if (prunes && !keys.Any(key => key.IsNamespace))
+        {
+            await Console.Error.WriteLineAsync("Warning: nothing is pruned, because no namespace/NAME is given");
+        }
+        var targets = new List<RollbackTarget>();
+        foreach (ObjectKey key in keys)
+        {
+            RollbackTarget target = past is null
+                ? await RollbackTarget.FindPreviousAsync(context, key, cancellation)
+                : await RollbackTarget.FindAsync(context, key, parsed.GetValue(To)!, past, cancellation);
+            await source.AddAsync(key, target.Past);
+            if (target.Parts is { } parts) await source.AddPartsAsync(key.Namespace, parts, target.Past);
+            targets.Add(target);
+        }
+        return targets;
     }
 
     /// <summary>The objects that the plan restores or finds as they were. Their pods are judged with them.</summary>

@@ -47,7 +47,7 @@ internal sealed record RollbackTarget(ObjectKey Key, Moment Moment, CommandConte
         ? item.Namespace == Key.Name
         : item.Key == (NamespaceContent.TypeOf(Key.Resource), Key.Namespace, Key.Name);
 
-    private static RollbackTarget At(CommandContext context, ObjectKey key, long revision) =>
+    public static RollbackTarget At(CommandContext context, ObjectKey key, long revision) =>
         new(key, new Moment(revision, null), PastCluster.Open(context, $"{revision}"));
 
     private static async Task<ComposeParts?> FindPartsAsync(CommandContext cluster, ObjectKey key, CancellationToken cancellation)

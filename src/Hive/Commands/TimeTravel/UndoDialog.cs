@@ -11,6 +11,9 @@ namespace Hive.Commands.TimeTravel;
 /// <param name="NewVolumes">A claim whose former volume is gone may get an empty one.</param>
 internal sealed record UndoDialog(bool IsDryRun, bool Yes, bool NewVolumes)
 {
+    /// <summary>The workloads and pods that the caller restarts if the exit code is 0. They are a part of the question.</summary>
+    public IReadOnlyList<ObjectName> Restarts { get; init; } = [];
+
     public static string Question(int restorations, int deletions) =>
         deletions == 0 ? $"Restore {Count(restorations)}?"
         : restorations == 0 ? $"Delete {Count(deletions)}?"
@@ -23,13 +26,15 @@ internal sealed record UndoDialog(bool IsDryRun, bool Yes, bool NewVolumes)
     public async Task<int> RunAsync(CopyPlan plan, Func<CopyPlan, Task<int>> write)
     {
         PlanPreview.Write(Console.Out, plan);
+        foreach (ObjectName name in Restarts) Console.WriteLine($"~ {name}  (is restarted, because its pods would keep the change)");
         int verdict = plan.Steps.Any(step => step.Action == CopyAction.Refuse) ? CommandContext.Failed : 0;
         CopyStep[] changes = [.. plan.Changes];
         if (changes.Length == 0)
         {
             bool isSame = plan.Steps.All(step => step.Action is CopyAction.Keep or CopyAction.Derive);
             Console.WriteLine(isSame ? "Nothing to restore: there are no differences." : "Nothing was changed.");
-            return verdict;
+            bool isAgreed = Restarts.Count == 0 || verdict != 0 || IsDryRun || Yes || Confirmation.Ask("Restart?", "nothing was restarted");
+            return isAgreed ? verdict : CommandContext.Misused;
         }
         if (!AcceptsLostVolumes(changes)) return CommandContext.Failed;
         MentionHelm(plan);
@@ -41,7 +46,8 @@ internal sealed record UndoDialog(bool IsDryRun, bool Yes, bool NewVolumes)
         }
         if (!Yes)
         {
-            if (changes.All(step => step.Action is CopyAction.Create or CopyAction.Finish)) plan = PlanPreview.AskForRights(plan);
+            bool onlyAdds = Restarts.Count == 0 && changes.All(step => step.Action is CopyAction.Create or CopyAction.Finish);
+            if (onlyAdds) plan = PlanPreview.AskForRights(plan);
             else if (!Confirmation.Ask(Question(restorations, deletions), "nothing was restored")) return CommandContext.Misused;
         }
         return await write(plan);

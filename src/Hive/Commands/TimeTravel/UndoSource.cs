@@ -11,6 +11,9 @@ internal sealed class UndoSource(CommandContext context, Pruning pruning, Cancel
     private readonly CopyChoices _choices = new() { IsUndo = true, Overwrites = true, Pruning = pruning };
     private readonly List<SavedObject> _saved = [], _present = [];
     private readonly ComposeConflicts _conflicts = new();
+
+    /// <summary>The namespaces whose claims and their possible owners have been read. Null stands for all.</summary>
+    private readonly HashSet<string?> _ownersRead = [];
     private bool _knowsClaims = true;
 
     /// <summary>False: of a namespace, only the object itself is restored.</summary>
@@ -25,11 +28,31 @@ internal sealed class UndoSource(CommandContext context, Pruning pruning, Cancel
     }
 
     /// <exception cref="UsageException">The object did not exist then, is being deleted, or cannot be read.</exception>
-    public async Task AddAsync(ObjectKey key, CommandContext past)
+    public Task AddAsync(ObjectKey key, CommandContext past) => AddAsync(key, past, isNamed: true);
+
+    /// <summary>Adds an object of a change. A namespace brings its objects only if it was deleted with them.</summary>
+    public Task AddChangedAsync(ObjectKey key, CommandContext past) => AddAsync(key, past, isNamed: false);
+
+    /// <summary>Adds an object that a change has created, with what its deletion could take along.</summary>
+    public async Task AddCreatedAsync(ObjectKey key)
+    {
+        if (ObjectOf(key, await context.Client.GetAsync(key.Path, cancellation)) is not { } now) return;
+        Invariant.Check(!now.IsClaim);
+        _present.Add(now);
+        _choices.Surplus.Add(now.Key);
+        string? space = key.Resource.Namespaced ? key.Namespace : null;
+        if (!_ownersRead.Add(space)) return;
+        IEnumerable<ApiResource> kinds = NamespaceContent.Copied(await context.CatalogAsync(cancellation));
+        var content = new NamespaceContent([.. kinds.Where(CopyTarget.LeadsToClaims)], space) { MayAllBeForbidden = true };
+        _present.AddRange(await content.ReadAsync(context, cancellation));
+        _knowsClaims &= !content.IsForbidden("persistentvolumeclaims");
+    }
+
+    private async Task AddAsync(ObjectKey key, CommandContext past, bool isNamed)
     {
         ApiAnswer answer = await past.Client.GetAsync(key.Path, cancellation);
         PastCluster.Warn(answer);
-        if (key.IsNamespace && WithContent && answer.Code == 403)
+        if (key.IsNamespace && WithContent && isNamed && answer.Code == 403)
         {
             Console.WriteLine($"! {key}: you may not read its labels and annotations, so they are not restored");
             await AddNamespaceAsync(key.Name, past);
@@ -42,10 +65,10 @@ internal sealed class UndoSource(CommandContext context, Pruning pruning, Cancel
             throw new UsageException($"{key} did not exist then; {ShellCommand.Cite($"hive history {key.Words}")} shows its versions"
                 + (now is null ? "" : $", and {ShellCommand.Cite($"hive delete {key.Words}")} removes it"));
         }
-        _choices.Named.Add(then.Key);
+        if (isNamed) _choices.Named.Add(then.Key);
         _saved.Add(then);
         if (now is not null) _present.Add(now);
-        if (key.IsNamespace && WithContent) await AddNamespaceAsync(key.Name, past);
+        if (key.IsNamespace && (isNamed ? WithContent : now is null)) await AddNamespaceAsync(key.Name, past);
         else if (key.IsDefinition && now is null) await AddDefinedAsync(then, past);
         else if (now is null || then.IsWorkload) await AddCompanionsAsync([then], key.Resource.Namespaced ? key.Namespace : null, past);
     }

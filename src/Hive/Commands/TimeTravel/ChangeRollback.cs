@@ -1,0 +1,76 @@
+using Hive.Client.Kubernetes;
+using Hive.Configuration;
+using Hive.Context;
+using Hive.Operations.Verdicts;
+using Hive.Terminal;
+using Hive.Timeline;
+using Hive.Transfer.Reading;
+
+namespace Hive.Commands.TimeTravel;
+
+/// <summary><c>hive rollback --change N</c>: carries out the steps that the server has chosen for a whole change.</summary>
+internal sealed class ChangeRollback(CommandContext context, ChangePlan plan, CancellationToken cancellation)
+{
+    /// <summary>The workloads and pods that are restarted after the objects are back.</summary>
+    public IReadOnlyList<ObjectName> Restarts { get; } =
+        [.. plan.Steps.Where(step => step.Action == UndoStep.Restart).Select(step => step.Subject)];
+
+    /// <exception cref="UsageException">The queen knows no changes, or names a step that this release does not know.</exception>
+    public static async Task<ChangeRollback> ReadAsync(CommandContext context, long revision, CancellationToken cancellation)
+    {
+        ApiAnswer answer = await context.Client.GetAsync($"/hive/v1/change?revision={revision}", cancellation);
+        if (answer.Code is 403 or 404)
+        {
+            throw new UsageException("--change needs a queen of release 0.4.0 or later; name the objects and --to instead");
+        }
+        var plan = ChangePlan.Read(RefusalException.Demand(answer));
+        if (plan.Steps.FirstOrDefault(step => step.Action is not (UndoStep.Restore or UndoStep.Delete or UndoStep.Restart)) is { } unknown)
+        {
+            throw new UsageException($"this undo has the step {unknown.Action}, which needs a newer hive");
+        }
+        return new ChangeRollback(context, plan, cancellation);
+    }
+
+    /// <summary>Prints the change with its notes, and adds its objects. Returns those that go back.</summary>
+    public async Task<List<RollbackTarget>> AddToAsync(UndoSource source)
+    {
+        string time = MomentText.Show(plan.Time, seconds: true);
+        Console.WriteLine(TerminalText.Line($"Change {plan.Number} of {time}: {$"{plan.User} {plan.Summary}".TrimStart()}"));
+        foreach (string note in plan.Notes) Console.WriteLine(TerminalText.Line($"! {note}"));
+
+        var targets = new List<RollbackTarget>();
+        ResourceCatalog kinds = await context.CatalogAsync(cancellation);
+        foreach (UndoStep step in plan.Steps.Where(step => step.Action != UndoStep.Restart))
+        {
+            ObjectName name = step.Subject;
+            ApiResource? kind = kinds.Resources.FirstOrDefault(one => (one.Group, one.Plural) == (name.Group, name.Resource));
+            if (kind is null) Console.WriteLine(TerminalText.Line($"! {name}: its kind is not served now; repeat this command when it is"));
+            else if (step.Action == UndoStep.Delete) await source.AddCreatedAsync(new ObjectKey(kind, name.Namespace, name.Name));
+            else targets.Add(RollbackTarget.At(context, new ObjectKey(kind, name.Namespace, name.Name), step.Revision));
+        }
+        foreach (RollbackTarget target in targets) await source.AddChangedAsync(target.Key, target.Past);
+        return targets;
+    }
+
+    /// <summary>Returns the exit code.</summary>
+    /// <param name="restarted">Gets the workloads whose rollouts have begun.</param>
+    public async Task<int> RestartAsync(List<WaitTarget> restarted)
+    {
+        int code = 0;
+        foreach (ObjectName name in Restarts)
+        {
+            code |= name.Resource == "pods"
+                ? await DeleteAsync(name)
+                : await RestartCommand.RestartAsync(context.Client, $"{name}", name.Path, restarted, cancellation);
+        }
+        return code;
+    }
+
+    private async Task<int> DeleteAsync(ObjectName pod)
+    {
+        ApiAnswer answer = await context.Client.DeleteAsync(pod.Path, null, cancellation);
+        if (!answer.Ok && answer.Code != 404) return CommandContext.Complain(answer, $"{pod}");
+        Console.WriteLine($"{pod} is being replaced");
+        return 0;
+    }
+}

@@ -1,0 +1,108 @@
+using System.Text.Json.Nodes;
+using Hive.TestKit;
+using Xunit;
+
+namespace Hive.Tests.Daily;
+
+/// <summary><c>hive rollback --change</c> takes back all that one command wrote.</summary>
+public sealed partial class DailyCommandTests
+{
+    [Fact]
+    public async Task The_undo_that_why_prints_for_a_Compose_apply_mends()
+    {
+        static string File(string mode, string check) => $$"""
+            name: broken
+            services:
+              web: { image: hive.io/host:1, command: [sh, -c, '{{check}} && exec sleep 600'], environment: {MODE: {{mode}} } }
+            """;
+        (await RunAsync("apply -f - --wait --settle 0s", File("good", "true"))).Must();
+        string bad = File("bad", "false").Replace("environment:", "ports: ['18095:80'], environment:", StringComparison.Ordinal);
+        (await RunAsync("apply -f -", bad)).Must();
+
+        string undo = await UntilUndoAsync("broken");
+        Assert.StartsWith("rollback --change ", undo, StringComparison.Ordinal);
+        Assert.Contains($"`hive {undo}` undoes all of it", (await RunAsync("history -n broken")).Must().Output, StringComparison.Ordinal);
+        (await RunAsync($"{undo} --yes --wait --settle 0s")).Must();
+
+        await Client.UntilAsync("/hive/v1/why?namespace=broken", report => report["diagnoses"]!.AsArray().Count == 0, "the undo mends");
+        Assert.DoesNotContain("18095", (await RunAsync("get -n broken svc -o json")).Must().Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_undo_of_a_Secret_restarts_the_reader_that_has_the_bad_value()
+    {
+        const string Reader = "image: hive.io/host:1, command: [sh, -c, 'exec sleep 600'], envFrom: [{secretRef: {name: key}}], "
+            + "readinessProbe: {exec: {command: [sh, -c, 'test $A = good']}, periodSeconds: 1, timeoutSeconds: 30}";
+        (await RunAsync("secret set key A", "good")).Must();
+        (await RunAsync("apply -f - --wait --settle 0s", Workload("Deployment", "keyed", Reader))).Must();
+        (await RunAsync("secret set key A", "bad")).Must();
+        long number = await LastChangeAsync("secret/key");
+        await Client.DeleteAsync(ClusterApi.Core + "/pods?labelSelector=app=keyed", null, default);
+        await Client.UntilAsync(ClusterApi.Core + "/events", events => events.Items().Any(IsFailedProbe), "the new pod is not ready");
+
+        ToolResult alone = await RunAsync("rollback secret/key --dry-run");
+        ToolResult unasked = await RunAsync($"rollback --change {number}");
+        ToolResult undo = await RunAsync($"rollback --change {number} --yes --wait --settle 0s");
+
+        Assert.Contains("deployment/keyed reads it", alone.Must().Output, StringComparison.Ordinal);
+        unasked.MustFail("nothing was restored");
+        Assert.Contains("~ deployment/keyed  (is restarted", undo.Must().Output, StringComparison.Ordinal);
+
+        static bool IsFailedProbe(JsonNode one) =>
+            $"{one["reason"]}" == "Unhealthy" && $"{one["involvedObject"]!["name"]}".StartsWith("keyed", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_undo_of_a_command_deletes_its_new_workload_and_keeps_the_claims()
+    {
+        const string Map = "{apiVersion: v1, kind: ConfigMap, metadata: {name: mixed}, data: {a: VALUE}}\n---\n";
+        const string Claim = ClusterApi.Core + "/persistentvolumeclaims/files-kept-0";
+        string set = Workload("StatefulSet", "kept", Sleeper).Replace("  template:", """
+              persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}
+              volumeClaimTemplates: [{metadata: {name: files}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}}]
+              template:
+            """, StringComparison.Ordinal);
+        (await RunAsync("apply -f -", $"---\n{Map}")).Must();
+        (await RunAsync("apply -f -", $"---\n{Map.Replace("VALUE", "next", StringComparison.Ordinal)}{set}")).Must();
+        await Client.UntilSaysAsync(Claim, "ownerReferences");
+
+        ToolResult undo = await RunAsync($"rollback --change {await LastChangeAsync("configmap/mixed")} --yes");
+
+        Assert.Contains("- statefulset", undo.Must().Output, StringComparison.Ordinal);
+        await Client.UntilSaysAsync(ClusterApi.Core + "/configmaps/mixed", "VALUE");
+        await Client.UntilAsync(ClusterApi.Core + "/pods?labelSelector=app=kept", pods => !pods.Items().Any(), "its pod is gone");
+        JsonNode metadata = (await Client.GetAsync(Claim, default)).Body!["metadata"]!;
+        Assert.Equal((null, 0), (metadata["deletionTimestamp"], metadata["ownerReferences"]?.AsArray().Count ?? 0));
+    }
+
+    [Fact]
+    public async Task The_return_of_a_deleted_object_names_the_work_of_its_finalizer()
+    {
+        const string Map = "---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: bucket, finalizers: [example.com/empty]}}";
+        (await RunAsync("apply -f -", Map)).Must();
+        await Client.DeleteAsync(ClusterApi.Core + "/configmaps/bucket", null, default);
+        (await RunAsync("""patch configmap/bucket -p {"metadata":{"finalizers":null}}""")).Must();
+
+        string told = (await RunAsync("undelete configmap/bucket")).Must().All;
+
+        Assert.Contains("what the finalizer example.com/empty did at the deletion is not undone", told, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("rollback", "or give --change")]
+    [InlineData("rollback --change 5 deploy/web", "leave out names")]
+    [InlineData("rollback --change 0", "give the revision")]
+    [InlineData("rollback --change 999999999", "no write at revision 999999999")]
+    public async Task A_rollback_without_a_clear_change_is_refused(string line, string problem) => (await RunAsync(line)).MustFail(problem);
+
+    /// <summary>Returns the words after <c>hive</c>.</summary>
+    private async Task<string> UntilUndoAsync(string space)
+    {
+        static string? UndoOf(JsonNode report) => (string?)report["diagnoses"]!.AsArray().FirstOrDefault()?["undo"]?["command"];
+        JsonNode report = await Client.UntilAsync($"/hive/v1/why?namespace={space}", one => UndoOf(one) is not null, "there is an undo");
+        return UndoOf(report)!["hive ".Length..];
+    }
+
+    private async Task<long> LastChangeAsync(string name) =>
+        (long)JsonNode.Parse((await RunAsync($"history {name} -o json")).Must().Output)!["entries"]![0]!["change"]!["number"]!;
+}
