@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Hive.Api.Tests.Hosting;
+using Hive.TestKit;
 using Hive.Timeline;
 using Xunit;
 using static Hive.Api.Tests.Hosting.TimelineFixture;
@@ -98,6 +99,51 @@ public sealed class ChangeTests : IAsyncLifetime
 
         Assert.Equal(["upgraded the release shop to revision 2", "installed the release shop"],
             entries.Select(entry => $"{entry["change"]!["summary"]}"));
+    }
+
+    [Fact]
+    public async Task The_steps_of_an_undo_name_no_hidden_object()
+    {
+        HttpClient ada = await Api.GrantAsync("ada", "default", Grants.Rule("get list", "", "configmaps"));
+        await _queen.SetAsync("shown", "1");
+        await CreateAsync(Api.Admin, Secrets, "hidden");
+        HttpClient command = ClientWith("Hive-Change", "first");
+        await command.AskAsync($"DELETE {Secrets}/hidden", 200);
+        await command.AskAsync($"DELETE {Maps}/shown", 200);
+
+        var ofAda = ChangePlan.Read(await ada.AskAsync($"GET /hive/v1/change?revision={_queen.Revision}", 200));
+        var ofAdmin = ChangePlan.Read(await Api.GetAsync($"/hive/v1/change?revision={_queen.Revision}"));
+
+        Assert.Equal(["shown"], ofAda.Steps.Select(step => step.Subject.Name));
+        Assert.Equal(["hidden", "shown"], ofAdmin.Steps.Select(step => step.Subject.Name));
+        await ada.AskAsync($"GET /hive/v1/change?revision={ofAdmin.Number}", 410);
+    }
+
+    [Fact]
+    public async Task Why_prints_an_undo_that_the_callers_release_has()
+    {
+        const string Ingresses = "/apis/networking.k8s.io/v1/namespaces/default/ingresses";
+        await Api.PostAsync("/api/v1/namespaces/default/services", """{"metadata":{"name":"web"},"spec":{"ports":[{"port":80}]}}""");
+        await Api.PostAsync(Ingresses, """
+            {"metadata":{"name":"site"},"spec":{"ingressClassName":"hive","defaultBackend":{"service":{"name":"web","port":{"number":80}}}}}
+            """);
+        await _queen.SetAsync("other", "1");
+        HttpClient command = ClientWith("Hive-Change", "first");
+        await command.AskAsync($"PATCH {Maps}/other", 200, """{"data":{"value":"2"}}""");
+        long number = _queen.Revision;
+        await command.AskAsync($"PATCH {Ingresses}/site", 200, """{"spec":{"defaultBackend":{"service":{"name":"missing"}}}}""");
+        (HttpClient present, HttpClient earlier) = (ClientWith("User-Agent", "hive/0.4.0"), ClientWith("User-Agent", "hive/0.3.0"));
+
+        await Poll.UntilAsync(async () => await UndoAsync(present) is not null, "the trouble has an undo");
+
+        Assert.Equal($"hive rollback --change {number}", await UndoAsync(present));
+        Assert.Equal($"hive rollback -n default ingress/site --to {number}", await UndoAsync(earlier));
+
+        static async Task<string?> UndoAsync(HttpClient client)
+        {
+            JsonNode report = await client.AskAsync("GET /hive/v1/why?namespace=default", 200);
+            return report["diagnoses"]!.AsArray().Select(one => (string?)one!["undo"]?["command"]).OfType<string>().FirstOrDefault();
+        }
     }
 
     private static Task<JsonNode> CreateAsync(HttpClient client, string collection, string name) =>
