@@ -88,11 +88,11 @@ public sealed class ChangeTests : IAsyncLifetime
     public async Task Each_revision_of_a_Helm_release_is_one_change()
     {
         HttpClient helm = ClientWith("User-Agent", "Helm/3.17.0");
-        await CreateAsync(helm, Secrets, HelmRelease.NameOfRecord("shop", 1));
+        await CreateAsync(helm, Secrets, HelmRecord.NameOf("shop", 1));
         await helm.AskAsync($"POST {Maps}?fieldManager=helm", 201, """
             {"metadata":{"name":"one","annotations":{"meta.helm.sh/release-name":"shop","meta.helm.sh/release-namespace":"default"}}}
             """);
-        await CreateAsync(helm, Secrets, HelmRelease.NameOfRecord("shop", 2));
+        await CreateAsync(helm, Secrets, HelmRecord.NameOf("shop", 2));
         await helm.AskAsync($"PATCH {Maps}/one?fieldManager=helm", 200, """{"data":{"value":"2"}}""");
 
         JsonNode[] entries = await _queen.EntriesAsync("resource=configmaps");

@@ -144,7 +144,7 @@ public sealed class WholeChangeTests
     private void Configure(string mode) => _world.Put($"{{kind: ConfigMap, metadata: {{name: settings}}, data: {{MODE: {mode}}}}}");
 
     private void Record(int revision, string status) =>
-        _world.Put($"{{kind: Secret, metadata: {{name: {HelmRelease.NameOfRecord("shop", revision)}, labels: {{status: {status}}}}}}}");
+        _world.Put($"{{kind: Secret, metadata: {{name: {HelmRecord.NameOf("shop", revision)}, labels: {{status: {status}}}}}}}");
 
     private void BreakTwice()
     {

@@ -20,7 +20,7 @@ public sealed class ChangeUndo
         bool restoresRecords = undo.JudgeRelease();
         foreach (ChangedObject changed in change.Objects)
         {
-            if (restoresRecords || HelmRelease.RecordOf(changed.Name) is null) undo.AddObject(changed);
+            if (restoresRecords || HelmRecord.Of(changed.Name) is null) undo.AddObject(changed);
         }
         undo.AddRestarts();
         TimelineEntry first = change.Writes[0];
@@ -30,10 +30,10 @@ public sealed class ChangeUndo
     /// <summary>Returns false if Helm's records must stay, because the release has gone on since.</summary>
     private bool JudgeRelease()
     {
-        if (_change.NewRecord is not { } record || HelmRelease.RecordOf(record.Name) is not var (release, revision)) return true;
+        if (_change.NewRecord is not { } record || HelmRecord.Of(record.Name) is not var (release, revision)) return true;
         _notes.Add($"what the hooks of the release {release} have done, if it has any, is not undone");
         HiveObject? present = _cluster.Find(record.Name);
-        bool hasNext = _cluster.Find(record.Name with { Name = HelmRelease.NameOfRecord(release, revision + 1L) }) is not null;
+        bool hasNext = _cluster.Find(record.Name with { Name = HelmRecord.NameOf(release, revision + 1L) }) is not null;
         if (present is null || hasNext || ReadLater(record).Any(write => write.Type == EntryType.Created))
         {
             _notes.Add($"Helm's records stay, because revision {revision} of {release} is not the newest");
@@ -81,7 +81,7 @@ public sealed class ChangeUndo
     /// <summary>Returns null if the created object is deleted, and an empty text if it stays without an effect on the user.</summary>
     private static string? FindReasonToKeep(ObjectName name, HiveObject created) => created switch
     {
-        _ when HelmRelease.RecordOf(name) is not null => null,
+        _ when HelmRecord.Of(name) is not null => null,
         PersistentVolumeClaim or PersistentVolume or Namespace or CustomResourceDefinition => "it may hold data",
         Secret or ConfigMap => "running pods may need it",
         PushedImage => "",

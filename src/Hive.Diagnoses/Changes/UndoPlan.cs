@@ -41,7 +41,7 @@ internal static class UndoPlan
         if (lost is not null) return Withdraw(blame, lost);
 
         // The planned state still has the objects that the undo deletes, so the rules cannot judge it.
-        bool isJudged = deleted.All(name => HelmRelease.RecordOf(name) is not null);
+        bool isJudged = deleted.All(name => HelmRecord.Of(name) is not null);
         bool staysRefused = isJudged && isRefusal && IsRefused(after, trouble);
         if (staysRefused && !isProven) return Repairs.Awaited(blame, cluster, isGone: true);
         ObjectName target = restored.Select(cluster.NameOf).FirstOrDefault(name => name == trouble.Subject) ?? undo.Target;
@@ -83,7 +83,7 @@ internal static class UndoPlan
         TimelineEntry entry = blame.Entry!;
         ChangePlan plan = past.PlanUndo(change);
         IEnumerable<ObjectName> objects = plan.Steps.Where(step => step.Action != UndoStep.Restart).Select(step => step.Subject);
-        string[] others = [.. objects.Where(name => name != entry.Subject && HelmRelease.RecordOf(name) is null).Select(name => $"{name}")];
+        string[] others = [.. objects.Where(name => name != entry.Subject && HelmRecord.Of(name) is null).Select(name => $"{name}")];
         IEnumerable<string> caveats = plan.Notes.Where(note => note.StartsWith(Diagnosis.AlsoUndone, StringComparison.Ordinal));
         if (others.Length > 0) caveats = caveats.Prepend($"{Diagnosis.AlsoUndone} the rest of that change: {Words.List(others)}");
         string since = change.Size == 1 ? blame.Since!.Text : ChangeText.Of(change, entry, blame.HasRivals ? null : blame.Since!.Text);
@@ -111,7 +111,7 @@ internal static class UndoPlan
         if (whole is null) return past.Cluster.Before(entry) is { } earlier ? [earlier] : [];
         IEnumerable<ChangedObject> near = whole.Objects.IntersectBy(NamesOf(past.PlanUndo(whole), UndoStep.Restore), one => one.Name)
             .Where(one => one.Name.Namespace.Length == 0 || one.Name.Namespace == past.Trouble.Subject.Namespace)
-            .Where(one => HelmRelease.RecordOf(one.Name) is null);
+            .Where(one => HelmRecord.Of(one.Name) is null);
         return near.Take(DiagnosisLimits.Entries).Select(one => past.Cluster.Before(one.First)).OfType<HiveObject>();
     }
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json.Nodes;
 
 namespace Hive.Timeline;
@@ -6,27 +5,12 @@ namespace Hive.Timeline;
 /// <summary>Recognises the objects of Helm releases.</summary>
 public static class HelmRelease
 {
-    private const string Prefix = "sh.helm.release.v1.";
-
     /// <summary>The name of the release, if the object is Helm's record of one of its revisions.</summary>
     public static string? Recorded(JsonObject value) => (string?)value["kind"] is "Secret" or "ConfigMap"
         && $"{value["metadata"]?["name"]}".StartsWith("sh.helm.release.", StringComparison.Ordinal)
         && value["metadata"]?["labels"] is JsonObject labels && (string?)labels["owner"] == "helm"
             ? (string?)labels["name"]
             : null;
-
-    /// <summary>The release and the revision in the name of such a record. Null for any other object.</summary>
-    public static (string Release, int Revision)? RecordOf(ObjectName name)
-    {
-        bool isRecord = name is { Group: "", Resource: "secrets" or "configmaps" }
-            && name.Name.StartsWith(Prefix, StringComparison.Ordinal);
-        int end = name.Name.LastIndexOf(".v", StringComparison.Ordinal);
-        if (!isRecord || end <= Prefix.Length) return null;
-        bool hasNumber = int.TryParse(name.Name.AsSpan(end + 2), NumberStyles.None, CultureInfo.InvariantCulture, out int revision);
-        return hasNumber ? (name.Name[Prefix.Length..end], revision) : null;
-    }
-
-    public static string NameOfRecord(string release, long revision) => $"{Prefix}{release}.v{revision}";
 
     /// <summary>The name of the release that has installed the object. Null if none has.</summary>
     public static string? Installing(JsonObject value) => (string?)value["metadata"]?["annotations"]?["meta.helm.sh/release-name"];

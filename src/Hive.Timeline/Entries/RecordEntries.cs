@@ -63,7 +63,7 @@ public static class RecordEntries
         var byTime = Writer.OfProgram(record.User, record.Program, write.Family.Namespace);
         if (byTime == Writer.Nobody || Writer.FamilyOf(record.Program) != "HELM") return byTime;
         ObjectMeta? metadata = ReadMetadata(Decrypt(record.After ?? record.Before, keys), write.Family);
-        if (HelmRelease.RecordOf(Outline(write).Subject!) is var (recorded, _))
+        if (HelmRecord.Of(Outline(write).Subject!) is var (recorded, _))
         {
             bool isUninstall = write.Type == RecordType.Changed && metadata?.Labels.Get("status") == "uninstalling";
             return Writer.OfRelease(record.User, write.Family.Namespace, recorded, write.Type == RecordType.Created || isUninstall);

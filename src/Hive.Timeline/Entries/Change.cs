@@ -31,14 +31,14 @@ public sealed class Change
     public bool IsGroupedByTime => Writes[0].IsGroupedByTime;
 
     /// <summary>The record that Helm has created for this change. Null if it has created none.</summary>
-    public ChangedObject? NewRecord => Objects.FirstOrDefault(one => one.IsCreated && HelmRelease.RecordOf(one.Name) is not null);
+    public ChangedObject? NewRecord => Objects.FirstOrDefault(one => one.IsCreated && HelmRecord.Of(one.Name) is not null);
 
     /// <summary>What the author did, such as <c>upgraded the release shop to revision 2</c>.</summary>
     public string Summary
     {
         get
         {
-            if (NewRecord is { } record && HelmRelease.RecordOf(record.Name) is var (release, revision))
+            if (NewRecord is { } record && HelmRecord.Of(record.Name) is var (release, revision))
             {
                 return revision == 1 ? $"installed the release {release}" : $"upgraded the release {release} to revision {revision}";
             }
