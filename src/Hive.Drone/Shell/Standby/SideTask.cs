@@ -1,6 +1,9 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace Hive.Drone.Shell;
 
 /// <summary>Runs one piece of long work beside the rounds of a volume. The caller runs one method at a time.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "StopAsync disposes the source, and the owner calls it before it ends.")]
 internal sealed class SideTask(TimeProvider clock)
 {
     private Task _running = Task.CompletedTask;
