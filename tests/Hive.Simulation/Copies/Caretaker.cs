@@ -71,6 +71,18 @@ internal sealed class Caretaker(PodsWorld world, DatabaseOwner owner, OperationL
         world.Copies!.CheckPause();
     }
 
+    /// <summary>Writes the unreadable files again, but only if the warning asks for that.</summary>
+    public void RestoreDamagedFiles()
+    {
+        foreach (PersistentVolume volume in owner.Volumes)
+        {
+            if (StandbyStorage.RecordOf(volume) is not { Problem: { StopsPods: false } problem } record) continue;
+            if (!problem.Text.Contains("the files that cannot be read", StringComparison.Ordinal)) continue;
+            SimImage image = world.Names.HolderOf(record.Primary)!.Disk.Claims.Images.ByFolder[LocalStorage.FolderOf(volume)!];
+            if (image.Copies.TryGetValue(record.Epoch, out SimFiles? files)) files.IsDamaged = false;
+        }
+    }
+
     /// <summary>Under faults, a whole copy may never end.</summary>
     public Task AwaitWellAsync() => UntilAsync(() => IsWell);
 
@@ -88,11 +100,16 @@ internal sealed class Caretaker(PodsWorld world, DatabaseOwner owner, OperationL
     /// <summary>Deletes the database for good. In the end, no disk has anything of it.</summary>
     public async Task DeleteAsync()
     {
+        // A node that was off during a change of the class keeps its former image. Hive lists it as left behind.
+        Dictionary<string, long> origins = owner.Volumes
+            .ToDictionary(volume => LocalStorage.FolderOf(volume)!, volume => StandbyStorage.RecordOf(volume)!.Origin);
+        bool IsFormer(string folder, SimImage image) => image.Order?.Record.Origin < origins.GetValueOrDefault(folder);
+
         await owner.UninstallAsync();
         await DemandAsync(() => owner.Volumes is [] && world.Copies!.Deleted is [], "deleted-files-go");
         foreach (SimDrone drone in world.Drones)
         {
-            bool hasFiles = drone.Disk.Claims.Images.ByFolder.Values.Any(image => image.Exists);
+            bool hasFiles = drone.Disk.Claims.Images.ByFolder.Any(pair => pair.Value.Exists && !IsFormer(pair.Key, pair.Value));
             Violation.Unless(!hasFiles, "deleted-files-go", () => $"{drone} still has an image");
         }
     }

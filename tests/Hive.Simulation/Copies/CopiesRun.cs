@@ -141,6 +141,7 @@ internal sealed class CopiesRun : IRun
         {
             await _world.Time.After(TimeSpan.FromSeconds(45));
             await _owner.AcceptOfferAsync();
+            _caretaker.RestoreDamagedFiles();
         }
     }
 
