@@ -135,13 +135,31 @@ internal sealed record GoneClaims(string Repository, IReadOnlyList<GoneClaim> Cl
         return [.. needed.Distinct()];
     }
 
-    private static (string Found, string Advice) Describe(GoneClaim claim)
+    private (string Found, string Advice) Describe(GoneClaim claim)
     {
         string id = claim.Backups[0];
         string fate = claim.IsReplaced ? "was replaced by a new one" : "was deleted";
         string found = $"the claim {claim} {fate}. The backup {id} has its last data, and stays until {BackupTime.Text(claim.Until)}";
         if (claim.Backups.Count > 1) found += $". Sounder or larger copies stay in {string.Join(", ", claim.Backups.Skip(1))}";
+        return (found, $"{AdviseRestore(claim)}. {AdviseRelease(claim)}");
+    }
+
+    /// <summary>Only a backup updates the record, so the owner may have made the namespace again since then.</summary>
+    private static string AdviseRestore(GoneClaim claim)
+    {
+        string advice = $"{claim.RestoreCommand()} brings that data back";
+        if (!claim.LacksNamespace) return advice;
+        GoneClaim replaced = claim with { LacksNamespace = false, IsReplaced = true };
+        return $"{advice}. If a new claim has its name by now, run {replaced.RestoreCommand()} instead";
+    }
+
+    private string AdviseRelease(GoneClaim claim)
+    {
+        string id = claim.Backups[0];
         string release = ShellCommand.Cite($"hive backup release {id} --last-copies");
-        return (found, $"{claim.RestoreCommand()} brings that data back. If you no longer need the copy, run {release}");
+        int count = HeldIn(id).Length;
+        return count == 1
+            ? $"If you no longer need the copy, run {release}"
+            : $"That backup has the last data of {count} claims. If you need none of them, run {release}";
     }
 }

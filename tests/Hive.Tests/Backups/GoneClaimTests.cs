@@ -66,6 +66,20 @@ public sealed class GoneClaimTests
         "`hive backup restore namespace shop --backup 0`",
         None.Next([Of("0", "a")], [], new HashSet<string>(), Day(1)).Claims[0].RestoreCommand());
 
+    [Fact]
+    public void Warning_also_helps_if_the_namespace_was_made_again_after_the_last_backup() => Assert.Contains(
+        "`hive backup restore claim data -n shop --backup 0 --as data-0`",
+        None.Next([Of("0", "a")], [], new HashSet<string>(), Day(1)).Warnings().Single().Advice,
+        StringComparison.Ordinal);
+
+    [Fact]
+    public void Warning_says_that_a_release_gives_up_other_claims_too()
+    {
+        var gone = new GoneClaims("/r", [new("shop", "data", "a", ["0"], 0), new("shop", "log", "b", ["0"], 0)]);
+
+        Assert.All(gone.Warnings(), warning => Assert.Contains("the last data of 2 claims", warning.Advice, StringComparison.Ordinal));
+    }
+
     private static BackupTime Day(int day) => new(new DateTime(2030, 1, 1).AddDays(day), TimeSpan.FromDays(day).Ticks);
 
     private static BackupFacts Of(string id, string? uid, long bytes = Large, bool hasFailed = false) =>
