@@ -148,6 +148,12 @@ internal sealed record GoneClaims(string Repository, IReadOnlyList<GoneClaim> Cl
     private static string AdviseRestore(GoneClaim claim)
     {
         string advice = $"{claim.RestoreCommand()} brings that data back";
+        if (claim.IsReplaced)
+        {
+            string replace = ShellCommand.Cite(
+                $"hive backup restore claim {claim.Claim} -n {claim.Namespace} --backup {claim.Backups[0]} --replace");
+            return $"{advice}, as a further claim. To give it to the application, scale that to 0 and run {replace}";
+        }
         if (!claim.LacksNamespace) return advice;
         GoneClaim replaced = claim with { LacksNamespace = false, IsReplaced = true };
         return $"{advice}. If a new claim has its name by now, run {replaced.RestoreCommand()} instead";

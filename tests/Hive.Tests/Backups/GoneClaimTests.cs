@@ -73,6 +73,12 @@ public sealed class GoneClaimTests
         StringComparison.Ordinal);
 
     [Fact]
+    public void Warning_about_a_replaced_claim_says_how_the_application_gets_the_data() => Assert.Contains(
+        "`hive backup restore claim data -n shop --backup 0 --replace`",
+        None.Next([Of("0", "old")], [new("shop", "data", "new")], Namespaces, Day(1)).Warnings().Single().Advice,
+        StringComparison.Ordinal);
+
+    [Fact]
     public void Warning_says_that_a_release_gives_up_other_claims_too()
     {
         var gone = new GoneClaims("/r", [new("shop", "data", "a", ["0"], 0), new("shop", "log", "b", ["0"], 0)]);
