@@ -86,7 +86,15 @@ public sealed record ClassChange(string Namespace, string Claim, bool ToStandby)
 
         bound.CheckPods(facts);
         DemandQuota(facts, bound.Claim);
-        DemandFit(facts.Describe(bound.Folder, bound.Node), bound);
+        FolderFacts folder = facts.Describe(bound.Folder, bound.Node);
+
+        // The former image would keep its subvolume, and link it under this volume's name again.
+        if (folder.RoomForCopy is not null)
+        {
+            throw new OperationRefusal($"the files of {Claim} are still in the image of their former volume; "
+                + "start a pod on the claim once, or move it to another node, and repeat this command");
+        }
+        DemandFit(folder, bound);
 
         StorageClass kind = facts.Find<StorageClass>("", StandbyStorage.ClassName) ?? StandbyStorage.BuiltIn;
         if (!StandbyStorage.IsClass(kind))
