@@ -74,7 +74,8 @@ internal sealed record LostVolume(PersistentVolumeClaim Claim, PersistentVolume 
         if (StandbyStorage.RecordOf(Volume) is not { IsUnconfirmed: false } record || VolumeRecovery.Of(Volume) is not null) return null;
         if (record is { Problem: not { StopsPods: true }, HasCopy: true, Standby: { } standby })
         {
-            return $"its standby {standby} has a copy, and takes over by itself";
+            string when = record.MaxLossSeconds > 0 ? "by itself" : "once you accept the loss that `hive why` will name";
+            return $"its standby {standby} has a copy, and takes over {when}";
         }
         if (record.Problem is not { Offer: { } node } offer) return null;
 
