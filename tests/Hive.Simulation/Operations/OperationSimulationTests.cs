@@ -29,6 +29,10 @@ public sealed class OperationSimulationTests
     public void Shutdown_right_after_the_first_copy_hands_the_volume_over() =>
         Assert.Null(Run.Execute(new RunOptions(8992120) { Scenario = Scenario.Copies }).Broken);
 
+    [Fact]
+    public void Returning_standby_finds_damage_in_the_snapshot_that_it_builds_on() =>
+        Assert.Null(Run.Execute(new RunOptions(26687098) { Scenario = Scenario.Copies }).Broken);
+
     private static void RunSeeds(Scenario scenario, ulong count)
     {
         for (ulong seed = 1; seed <= count; seed++)

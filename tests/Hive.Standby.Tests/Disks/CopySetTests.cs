@@ -72,8 +72,10 @@ public sealed class CopySetTests
         Assert.Equal("late", await ReplicaPair.ShellAsync(kept, "cat late"));
     }
 
-    [Fact]
-    public async Task Changed_byte_on_the_standby_is_found_and_a_whole_copy_repairs_it()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(100_000)]
+    public async Task Changed_byte_on_the_standby_is_found_and_a_whole_copy_repairs_it(int missingInFirstAttempt)
     {
         using var pair = new ReplicaPair();
         await pair.RunAsync($"head -c 1M /dev/urandom >file; echo {Marker} >>file; head -c 1M /dev/urandom >>file");
@@ -86,10 +88,33 @@ public sealed class CopySetTests
         await pair.RoundAsync();
         Assert.False(await IsStandbySoundAsync(pair));
 
-        pair.IsStandbyDamaged = true;
+        (pair.IsStandbyDamaged, pair.MissingBytes) = (true, missingInFirstAttempt);
+        await pair.RoundAsync();
+        pair.MissingBytes = 0;
         await pair.RoundAsync();
         Assert.True(await IsStandbySoundAsync(pair));
         Assert.Equal(sum, await ReadNewestAsync(pair, "cksum file"));
+    }
+
+    [Fact]
+    public async Task Damaged_block_in_kept_files_costs_only_a_part_of_one_file()
+    {
+        using var pair = new ReplicaPair();
+        await pair.RunAsync($"mkdir sub; cd sub; head -c 1M /dev/urandom >file; echo {Marker} >>file; head -c 1M /dev/urandom >>file");
+        await pair.RunAsync($"chown 7:8 sub/file; ln -s /no link; ln -s sub folder; mkfifo pipe; cp sub/file {pair.Home}/whole");
+        string kept = await FailOverWithLateWriteAsync(pair);
+        pair.Restart();
+        await ChangeOneByteAsync(pair, "a");
+        await pair.RoundAsync();
+
+        await pair.Standby.RemoveAsync();
+
+        Assert.Equal("late file.unreadable", await ReplicaPair.ShellAsync(kept, "echo $(cat late; ls sub)"));
+        Assert.Equal("7:8", await ReplicaPair.ShellAsync(kept, "stat -c %u:%g sub/file.unreadable"));
+        string differences = await ReplicaPair.ShellAsync(kept, $"cmp -l sub/file.unreadable {pair.Home}/whole 2>&1 | wc -l");
+
+        // The kernel may refuse the neighbours of a damaged block with it.
+        Assert.InRange(int.Parse(differences, CultureInfo.InvariantCulture), 3000, 1 << 20);
     }
 
     private static Task<bool> IsStandbySoundAsync(ReplicaPair pair) =>

@@ -15,11 +15,32 @@ internal static class ImageCopies
     /// <summary>Replaces the target by a plain folder with the files, wholly or not at all.</summary>
     /// <param name="room">The bytes that the copy may take.</param>
     public static Task ExportAsync(ClaimFolders folders, string files, string target, long room, CancellationToken cancellation) =>
+        ReplaceAsync(folders, files, target, room, scratch => CopyAsync(files, scratch, cancellation));
+
+    /// <summary>Like <see cref="ExportAsync"/>, for files that no other copy can repair. See <see cref="DamagedFiles"/>.</summary>
+    public static Task RescueAsync(ClaimFolders folders, string files, string target, long room, CancellationToken cancellation) =>
+        ReplaceAsync(folders, files, target, room, scratch => CopyReadableAsync(files, scratch, cancellation));
+
+    private static async Task CopyReadableAsync(string from, string to, CancellationToken cancellation)
+    {
+        try
+        {
+            await CopyAsync(from, to, cancellation);
+        }
+        catch (VolumeException)
+        {
+            bool isComplete = await DamagedFiles.TryCompleteAsync(from, to, cancellation);
+            if (!isComplete) throw;
+            await LongWork.RunAsync(() => BtrfsCalls.SyncFileSystem(to));
+        }
+    }
+
+    private static Task ReplaceAsync(ClaimFolders folders, string files, string target, long room, Func<string, Task> copyTo) =>
         folders.WithScratchAsync(async scratch =>
         {
             DemandRoomFor(files, room);
             WholeFiles.CreateFolder(Path.GetDirectoryName(scratch)!);
-            await CopyAsync(files, scratch, cancellation);
+            await copyTo(scratch);
             await LongWork.RunAsync(() => WholeFiles.ReplaceFolder(scratch, target));
         });
 

@@ -45,7 +45,7 @@ internal sealed class KeptSubvolumes(string volume, BtrfsImage image, ClaimFolde
 
         // The copy must not make the node evict its pods.
         long room = ClaimSnapshots.SpareBytes(Path.GetDirectoryName(image.Root)!);
-        await ImageCopies.ExportAsync(folders, FilesOf(name), folders.FolderOf(name), room, cancellation);
+        await ImageCopies.RescueAsync(folders, FilesOf(name), folders.FolderOf(name), room, cancellation);
         await image.DeleteAsync(name, cancellation);
     });
 

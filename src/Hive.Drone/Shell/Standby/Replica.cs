@@ -84,6 +84,10 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
     public async Task BeginRoundAsync(ReplicaOrder order, CancellationToken cancellation)
     {
         await EndOutdatedFeedAsync(order);
+
+        // Its copy may build on an old snapshot of this node, which no check has read since.
+        bool becomesStandby = order.Record.Standby == site.Node && _report?.Record?.Standby != site.Node;
+        if (becomesStandby) _check?.Hasten();
         Order = order;
         _failure = null;
         Mount.RenewIfEnded(order.Record);

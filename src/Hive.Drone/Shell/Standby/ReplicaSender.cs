@@ -8,13 +8,14 @@ namespace Hive.Drone.Shell;
 internal sealed class ReplicaSender(StandbyRecord first, string? node, IReplicaStore store, ReplicaSite site)
 {
     private const long Never = long.MinValue;
-    private const int UndoPointAttempts = 3;
+    private const int UndoPointAttempts = 3, RepairAttempts = 3;
 
     /// <summary>The attempts that are left for each undo point. A standby that has deleted one for room does not get it again.</summary>
     private Dictionary<SnapshotId, int> _attempts = [];
     private long _protectedAt = Never;
     private bool _sendsWhole;
     private Repair _repair;
+    private int _failedRepairs;
     private long _notBefore;
     private long _deliveredAt;
 
@@ -46,7 +47,7 @@ internal sealed class ReplicaSender(StandbyRecord first, string? node, IReplicaS
 
     public void NoteDamage(bool needsRepair)
     {
-        if (!needsRepair) _repair = Repair.Needless;
+        if (!needsRepair) (_repair, _failedRepairs) = (Repair.Needless, 0);
         else if (_repair == Repair.Needless) _repair = Repair.Due;
     }
 
@@ -139,16 +140,20 @@ internal sealed class ReplicaSender(StandbyRecord first, string? node, IReplicaS
             if (Ahead is { } ahead) return $"it has a snapshot of {ahead.Taken} whose writes {site.Node} lacks";
             if (theirs.Contains(snapshot)) return null;
             bool isRepair = _repair == Repair.Due;
-            if (isRepair) _repair = Repair.Tried;
             SnapshotId? parent = _sendsWhole || isRepair ? null : ReplicaPlanner.CommonParent(own.Snapshots, theirs);
             InTransfer = [snapshot, parent ?? snapshot];
             Task WriteAsync(Stream stream) => store.SendAsync(snapshot, parent, stream, cancellation);
             await site.Peers.SendAsync(peer, folder, snapshot, own.LabelOf(snapshot), WriteAsync, cancellation);
             _sendsWhole = false;
+            if (isRepair) _repair = Repair.Tried;
             return null;
         }
         catch (IOException failure)
         {
+            // After these attempts, the standby at least gets differences again.
+            if (_repair == Repair.Due) _failedRepairs++;
+            if (_repair == Repair.Due && _failedRepairs >= RepairAttempts) _repair = Repair.Tried;
+
             // If btrfs cannot apply a difference twice in a row, it may never succeed.
             _sendsWhole = IsOfBtrfs(failure.Message) && IsOfBtrfs(Problem) && !MessageParts.SaysDiskIsFull(failure.Message);
             return failure.Message;
