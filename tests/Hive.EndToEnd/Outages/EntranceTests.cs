@@ -102,7 +102,7 @@ public sealed class EntranceTests : IAsyncLifetime
     private async Task RuleForCallersHoldsOnlyAtThePodsNodeAsync()
     {
         await AdmitAsync($"{{ipBlock: {{cidr: {Site.Address(Site.Client)}/32}}}}");
-        await UntilSaysAsync(_cluster.Client, "is not reached by the Ingress of any node");
+        await UntilSaysAsync(_cluster.Client, "does not admit Hive's Ingress of any node");
 
         // A policy from before 0.4.0 has this effect.
         await _cluster.KubectlAsync("annotate", "--overwrite", "networkpolicy/web", "hive.io/binds-ingress=false");
