@@ -113,7 +113,8 @@ internal static class ProblemRules
         return damaged switch
         {
             [var one] when one == record.Primary && (failsToSend || !record.HasCopy) =>
-                $"the copy on {one} has damaged blocks, and no other one is current. Restore or delete the files that cannot be read",
+                $"the copy on {one} has damaged blocks, and no other one is current. "
+                + "If that stays so, restore the files that cannot be read",
             [var one] => $"the copy on {one} has damaged blocks, and is replaced from the other one. Check the disk of {one}",
             [var one, var other] => $"the copies on {one} and {other} have damaged blocks. Restore the files that cannot be read",
             _ => null,

@@ -85,7 +85,7 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
     {
         await EndOutdatedFeedAsync(order);
 
-        // Its copy may build on an old snapshot of this node, which no check has read since.
+        // A new standby may have got only a difference to an old snapshot, which no recent check has read.
         bool becomesStandby = order.Record.Standby == site.Node && _report?.Record?.Standby != site.Node;
         if (becomesStandby) _check?.Hasten();
         Order = order;

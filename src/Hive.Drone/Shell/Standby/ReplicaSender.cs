@@ -133,13 +133,14 @@ internal sealed class ReplicaSender(StandbyRecord first, string? node, IReplicaS
         ReplicaPeer peer, string folder, SnapshotId snapshot, ReplicaReport own, CancellationToken cancellation)
     {
         InTransfer = own.Snapshots;
+        bool isRepair = false;
         try
         {
             IReadOnlyList<SnapshotId> theirs = await site.Peers.ListAsync(peer, folder, cancellation);
             Ahead = ReplicaPlanner.FindAhead(own.Snapshots.Last(one => one.Epoch == first.Epoch), own.Snapshots, theirs);
             if (Ahead is { } ahead) return $"it has a snapshot of {ahead.Taken} whose writes {site.Node} lacks";
             if (theirs.Contains(snapshot)) return null;
-            bool isRepair = _repair == Repair.Due;
+            isRepair = _repair == Repair.Due;
             SnapshotId? parent = _sendsWhole || isRepair ? null : ReplicaPlanner.CommonParent(own.Snapshots, theirs);
             InTransfer = [snapshot, parent ?? snapshot];
             Task WriteAsync(Stream stream) => store.SendAsync(snapshot, parent, stream, cancellation);
@@ -151,8 +152,8 @@ internal sealed class ReplicaSender(StandbyRecord first, string? node, IReplicaS
         catch (IOException failure)
         {
             // After these attempts, the standby at least gets differences again.
-            if (_repair == Repair.Due) _failedRepairs++;
-            if (_repair == Repair.Due && _failedRepairs >= RepairAttempts) _repair = Repair.Tried;
+            if (isRepair) _failedRepairs++;
+            if (_failedRepairs >= RepairAttempts) _repair = Repair.Tried;
 
             // If btrfs cannot apply a difference twice in a row, it may never succeed.
             _sendsWhole = IsOfBtrfs(failure.Message) && IsOfBtrfs(Problem) && !MessageParts.SaysDiskIsFull(failure.Message);
