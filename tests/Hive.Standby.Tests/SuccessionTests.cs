@@ -73,6 +73,19 @@ public sealed class SuccessionTests
         Assert.Contains("cannot be read", _record.Problem.Text, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(true, null)]
+    [InlineData(false, StandbyChangeKind.Move)]
+    public void Volume_leaves_a_damaged_primary_only_for_a_checked_standby(bool awaitsCheck, StandbyChangeKind? change)
+    {
+        _reports["a"] = Serving() with { IsDamaged = true, IsHeld = true };
+        _reports["b"] = Copy() with { AwaitsCheck = awaitsCheck };
+
+        Pass(seconds: 5);
+
+        Assert.Equal(change, _record.Change?.Kind);
+    }
+
     private static NodeStanding Open(string name) => new(name) { MayWrite = true, Suits = true, IsOpen = true };
 
     private static ReplicaReport Empty() => new() { HasImage = true, Snapshots = [] };

@@ -106,6 +106,10 @@ public sealed record ReplicaReport
     /// <summary>Why the last transfer has failed.</summary>
     public string? TransferProblem { get; init; }
 
+    /// <summary>True for a standby that has not checked its blocks since its start or since it got that role.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AwaitsCheck { get; init; }
+
     /// <summary>Why the last transfer to the candidate has failed.</summary>
     public string? CandidateProblem { get; init; }
 

@@ -33,7 +33,9 @@ internal static class MoveRules
         if (group.PrimaryNode.IsShuttingDown) return true;
 
         // The standby has the same writes on other blocks. The former primary then gets a whole copy.
-        if (group.Volumes.Any(volume => volume.IsDamagedOn(volume.Record.Primary))) return true;
+        bool isDamaged = group.Volumes.Any(volume => volume.IsDamagedOn(volume.Record.Primary));
+        bool isStandbyChecked = group.Volumes.All(volume => volume.ReportOf(group.Standby) is { AwaitsCheck: false });
+        if (isDamaged && isStandbyChecked) return true;
         if (group.HasPodOnPrimary || !group.PrimaryNode.MayWrite) return false;
 
         // A volume without pods leaves a drained node too.

@@ -90,6 +90,7 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
     {
         if (LocalStorage.NodeOf(volume) is not { } holder) return;
         ApiAnswer answer = await client.GetAsync(VolumeObjects.PathOf<Node>("", holder), cancellation);
+        if (answer.Code == 404) reporter.Warn($"the data is on {holder}, which was removed. No pod can use it until that node joins again");
         bool isSilent = answer.Ok && NodeReadiness.IsSilent(VolumeObjects.Read<Node>(answer.Body));
         if (isSilent) reporter.Warn($"the data is on {holder}, which does not answer. Pods of the claim may have to wait for that node");
     }

@@ -102,6 +102,7 @@ public sealed class CopySetTests
         using var pair = new ReplicaPair();
         await pair.RunAsync($"mkdir sub; cd sub; head -c 1M /dev/urandom >file; echo {Marker} >>file; head -c 1M /dev/urandom >>file");
         await pair.RunAsync($"chown 7:8 sub/file; ln -s /no link; ln -s sub folder; mkfifo pipe; cp sub/file {pair.Home}/whole");
+        await pair.RunAsync("echo text >\"$(printf 'caf\\351')\"");
         string kept = await FailOverWithLateWriteAsync(pair);
         pair.Restart();
         await ChangeOneByteAsync(pair, "a");

@@ -5,7 +5,7 @@ namespace Hive.Drone.Shell;
 
 /// <summary>
 /// Reads a node's newest snapshot beside the rounds, so that btrfs compares each block with its checksum.
-/// It does so after the start of the drone, after a promotion, and then once a day.
+/// It does so after the start of the drone, a new role or a failed read, and otherwise once a day.
 /// </summary>
 internal sealed class BlockCheck(string name, IReplicaStore store, ReplicaSite site)
 {
@@ -19,11 +19,20 @@ internal sealed class BlockCheck(string name, IReplicaStore store, ReplicaSite s
     private long _restsSince = site.Clock.GetTimestamp();
     private TimeSpan _rest = ShortPause;
     private volatile SnapshotId? _damaged;
+    private volatile bool _isAwaited = true;
 
     /// <summary>True from a failed check until a later snapshot passes one. Any thread may read it.</summary>
     public bool IsDamaged => _damaged is not null;
 
-    public void Hasten() => Rest(ShortPause);
+    /// <summary>True from a reason for a check until one has ended. Any thread may read it.</summary>
+    public bool IsAwaited => _isAwaited;
+
+    /// <summary>Asks for a check soon. Further calls do not postpone it. Any thread may call this.</summary>
+    public void Hasten()
+    {
+        if (!_isAwaited) Rest(ShortPause);
+        _isAwaited = true;
+    }
 
     public async Task BeginIfDueAsync(SnapshotId newest)
     {
@@ -51,6 +60,7 @@ internal sealed class BlockCheck(string name, IReplicaStore store, ReplicaSite s
         TimeSpan usual = isSound ? TimeSpan.FromSeconds(StandbyLimits.CheckEverySeconds) : ShortPause;
         TimeSpan least = site.Clock.GetElapsedTime(began) * RestFactor;
         Rest(usual > least ? usual : least);
+        _isAwaited = false;
     }
 
     private void Rest(TimeSpan time) => (_restsSince, _rest) = (site.Clock.GetTimestamp(), time);

@@ -147,6 +147,9 @@ internal sealed class BtrfsImage(string home)
     public bool HaveSameFiles(string snapshot, string subvolume) =>
         BtrfsCalls.LastChangeOf(PathOf(snapshot)) == BtrfsCalls.LastChangeOf(PathOf(subvolume));
 
+    /// <summary>True if this failure of a transfer means that a block cannot be read.</summary>
+    public static bool SaysDamage(string? failure) => failure?.Contains(DamageError, StringComparison.Ordinal) == true;
+
     /// <summary>Makes a subvolume read-only, and reads all its files. Returns false if a block is damaged.</summary>
     public async Task<bool> CanReadAsync(string name, CancellationToken cancellation)
     {
@@ -156,7 +159,7 @@ internal sealed class BtrfsImage(string home)
             await BtrfsPrograms.SendAsync([PathOf(name)], Stream.Null, cancellation);
             return true;
         }
-        catch (VolumeException failure) when (failure.Message.Contains(DamageError, StringComparison.Ordinal))
+        catch (VolumeException failure) when (SaysDamage(failure.Message))
         {
             return false;
         }

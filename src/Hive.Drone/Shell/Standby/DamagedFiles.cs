@@ -9,8 +9,10 @@ internal static class DamagedFiles
     /// <summary>With this end of its name, no program takes a file with gaps for the whole one.</summary>
     public const string Suffix = ".unreadable";
 
+    /// <summary>EIO, as the <see cref="Exception.HResult"/> of a failed read.</summary>
+    public const int InputOutputError = 5;
+
     private const int BlockBytes = 4096;
-    private const int InputOutputError = 5;
 
     /// <summary>Returns false unless damaged blocks explain all that the copy lacks.</summary>
     public static async Task<bool> TryCompleteAsync(string from, string to, CancellationToken cancellation)
@@ -19,8 +21,9 @@ internal static class DamagedFiles
         await LongWork.RunAsync(() => incomplete.AddRange(FindIncomplete(from, to)));
         foreach ((string source, string copy) in incomplete)
         {
-            bool isCutShort = DiskCalls.FactsOf(copy) is { IsFolder: false } && DiskCalls.FactsOf(copy + Suffix) is null;
-            if (!isCutShort) return false;
+            bool isBegun = DiskCalls.FactsOf(copy) is { IsFolder: false };
+            bool isNameFree = DiskCalls.FactsOf(copy + Suffix) is null;
+            if (!isBegun || !isNameFree) return false;
 
             bool hasGaps = false;
             await LongWork.RunAsync(() => hasGaps = CopyRest(source, copy, cancellation));
@@ -28,8 +31,12 @@ internal static class DamagedFiles
             await BtrfsPrograms.RunAsync("cp", ["--archive", "--attributes-only", source, copy], cancellation);
             WholeFiles.Rename(copy, copy + Suffix);
         }
-        return incomplete.Count > 0;
+        return incomplete.Count > 0 && await DigestSizesAsync(from, cancellation) == await DigestSizesAsync(to, cancellation);
     }
+
+    /// <summary>Covers all files, also those whose names are not UTF-8 and cannot be opened from here.</summary>
+    private static Task<string> DigestSizesAsync(string folder, CancellationToken cancellation) => BtrfsPrograms.RunAsync(
+        "sh", ["-c", "find \"$0\" -type f -printf '%s\\n' | sort | cksum", folder], BtrfsPrograms.LongDeadline, cancellation);
 
     private static IEnumerable<(string Source, string Copy)> FindIncomplete(string from, string to)
     {
@@ -37,6 +44,7 @@ internal static class DamagedFiles
         {
             string copy = Path.Combine(to, Path.GetFileName(source));
             (FileFacts? wanted, FileFacts? present) = (DiskCalls.FactsOf(source), DiskCalls.FactsOf(copy));
+            if (wanted is null) continue;
             if (wanted is { IsFolder: true } && present is not null)
             {
                 foreach ((string Source, string Copy) inner in FindIncomplete(source, copy)) yield return inner;
@@ -64,7 +72,10 @@ internal static class DamagedFiles
             cancellation.ThrowIfCancellationRequested();
             int? count = TryRead(input, block, offset);
             hasGaps |= count is null;
-            RandomAccess.Write(output, block.AsSpan(0, count ?? 0), offset);
+
+            // A hole stays one, because the room was checked only for the used blocks.
+            ReadOnlySpan<byte> content = block.AsSpan(0, count ?? 0);
+            if (content.ContainsAnyExcept((byte)0)) RandomAccess.Write(output, content, offset);
         }
         RandomAccess.SetLength(output, length);
         return hasGaps;

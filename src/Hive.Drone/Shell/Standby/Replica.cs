@@ -38,8 +38,9 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
             (ReplicaReport? report, ReplicaSender? sender) = (_report, _sender);
             if (report?.Record is not { } record) return report;
             if (record.Primary == site.Node) report = report with { Mount = mount };
-            report = report with { IsDamaged = _check?.IsDamaged == true };
-            bool isWell = report is { IsBroken: false, IsDamaged: false, Problem: null };
+            bool awaitsCheck = record.Standby == site.Node && report.Snapshots.Count > 0 && _check?.IsAwaited != false;
+            report = report with { IsDamaged = _check?.IsDamaged == true, AwaitsCheck = awaitsCheck };
+            bool isWell = report is { IsBroken: false, IsDamaged: false, AwaitsCheck: false, Problem: null };
             if (_feed is { } feed && feed.Serves(record)) report = report with { CandidateProblem = feed.Sender.Problem };
             if (sender?.Serves(record, record.Standby) != true) return report with { IsIdle = isWell && IsPassive(record, report) };
 
@@ -107,6 +108,8 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
         if (_failure is not null && _problem is null) site.Log.ReplicaFails(Order.Folder, _failure);
         _problem = _failure;
         _report = _report! with { Problem = _problem };
+        bool hasMetDamage = BtrfsImage.SaysDamage(_sender?.Problem) || BtrfsImage.SaysDamage(_feed?.Sender.Problem);
+        if (hasMetDamage) NoteFailedRead();
         if (_report is { IsBroken: false, Snapshots: [.., var newest] }) await Check.BeginIfDueAsync(newest);
     }
 
@@ -138,6 +141,12 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
             AwaitsLeader = AwaitsLeader,
             IsCopyInDoubt = Order.IsCopyInDoubt || Order.IsRemembered,
         };
+    }
+
+    /// <summary>A damaged block may be the cause, so a check follows. Any thread may call this.</summary>
+    public void NoteFailedRead()
+    {
+        if (_check is { IsDamaged: false } check) check.Hasten();
     }
 
     public void NoteSnapshot() => Interlocked.Increment(ref _unheardSnapshots);

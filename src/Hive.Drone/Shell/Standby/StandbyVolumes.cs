@@ -114,6 +114,11 @@ internal sealed class StandbyVolumes : IStandbyFolders
             await read(drafts.ToDictionary(draft => draft.Store.Folder, draft => draft.Store.FilesOf(draft.Name)));
             return true;
         }
+        catch (IOException failure) when (failure.HResult == DamagedFiles.InputOutputError)
+        {
+            foreach (Replica? replica in replicas) replica!.NoteFailedRead();
+            throw;
+        }
         finally
         {
             await CommonMoment.DiscardAsync(drafts);
