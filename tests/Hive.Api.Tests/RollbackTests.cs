@@ -90,6 +90,18 @@ public sealed class RollbackTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Write_of_an_old_branch_that_is_later_than_the_jump_is_a_new_trouble()
+    {
+        HistoryMark seen = _present with { Revision = _present.Revision + 1000 };
+        await ReportAsync(seen);
+        await _api.DeleteAsync(Note);
+
+        await ReportAsync(seen with { WrittenAt = new WallTime(DateTime.UtcNow.AddDays(1).Ticks) });
+
+        Assert.Contains("cluster-went-back", await WhyAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Recovery_ends_the_trouble_and_its_drones_are_no_witnesses()
     {
         HistoryMark seen = _present with { Revision = _present.Revision + 1000 };

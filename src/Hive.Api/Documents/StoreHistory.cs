@@ -48,11 +48,14 @@ internal sealed record StoreHistory(ImmutableArray<StoreBranchEntry> Branches)
 
     public bool HasJumpedIn(Term term) => HasBranchOf(term) && Branches[^1].JumpTo > 0;
 
-    /// <summary>True if the last jump was the answer to the rollback that has lost this forked mark.</summary>
+    /// <summary>
+    /// True if the last jump was the answer to the rollback that has lost this forked mark. The mark's
+    /// branch proves nothing, because a leader that resumes with its memory keeps its branch.
+    /// </summary>
     public bool IsKnownLoss(HistoryMark seen)
     {
         if (Branches.LastOrDefault(branch => branch.JumpTo > 0) is not { } jump || seen.Revision >= jump.JumpTo) return false;
-        return seen.WrittenAt.Ticks <= jump.BaseTicks || Branches.Any(branch => branch.Id == seen.Branch);
+        return seen.WrittenAt.Ticks <= jump.BaseTicks;
     }
 
     /// <summary>Returns the store's mark. It has no position while the branch of the present term is missing.</summary>
