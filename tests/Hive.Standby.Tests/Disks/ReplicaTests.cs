@@ -9,6 +9,20 @@ public sealed class ReplicaTests
     private const string Describe = "find . -printf '%p %y %m %U %G %l\\n' | sort; cksum file";
 
     [Fact]
+    public async Task Report_shows_a_first_folder_that_was_loaded_after_the_last_round()
+    {
+        using var pair = new ReplicaPair();
+        string folder = pair.Primary.Store.Folder;
+        Directory.Delete(folder);
+        await pair.RoundAsync();
+        Assert.False(pair.Primary.Report!.HasFolder);
+
+        Directory.CreateDirectory(folder);
+
+        Assert.True(pair.Primary.Report!.HasFolder);
+    }
+
+    [Fact]
     public async Task Failover_keeps_the_later_writes_and_sends_back_only_changes()
     {
         using var pair = new ReplicaPair();
