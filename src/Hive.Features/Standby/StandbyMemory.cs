@@ -1,3 +1,4 @@
+using Hive.Admission;
 using Hive.Api.Storage;
 using Hive.Objects;
 using Hive.Objects.Contracts;
@@ -85,7 +86,14 @@ internal sealed class StandbyMemory(ObjectStorage storage, ReplicaSurvey survey,
             IsBeingReplaced = isRestored,
             HasPodOnPrimary = pods.Any(pod => pod.Spec.NodeName == primary),
             HasWaitingPod = hasWaitingPod,
+            HasOtherClaims = HasOtherClaims(pods, volumes),
         };
+    }
+
+    private static bool HasOtherClaims(Pod[] pods, UsedVolume[] volumes)
+    {
+        IEnumerable<string?> own = volumes.Select(volume => volume.Volume.Spec.ClaimRef?.Name);
+        return pods.SelectMany(PodMobility.SharedClaims).Except(own).Any();
     }
 
     private Dictionary<string, string> FindLacks(StandbyCluster cluster, string folder, Pod[] pods, bool isUrgent)

@@ -92,9 +92,15 @@ internal static class FailoverRules
         return isSetback ? loss : loss + DescribeMixture(group, node);
     }
 
-    /// <summary>Returns a further sentence for an offer if the node has no snapshots of one moment. Otherwise it is empty.</summary>
-    public static string DescribeMixture(VolumeGroup group, string node) =>
-        group.MomentOn(node) is null ? ". The claims of its pods are of different moments, which can damage a database" : "";
+    /// <summary>Returns a further sentence for an offer if the pods would not get claims of one moment. Otherwise it is empty.</summary>
+    public static string DescribeMixture(VolumeGroup group, string node)
+    {
+        const string Mixture = "of different moments, which can damage a database";
+        if (group.MomentOn(node) is null) return $". The claims of its pods are {Mixture}";
+
+        bool leavesClaimsAhead = group.HasOtherClaims && node != group.PrimaryNode.Name;
+        return leavesClaimsAhead ? $". Other claims of its pods do not go back, so they will be {Mixture}" : "";
+    }
 
     /// <summary>Finds the Unix time up to which a node has all writes of the group. Returns null if none is known.</summary>
     public static long? FindMoment(VolumeGroup group, string node) =>

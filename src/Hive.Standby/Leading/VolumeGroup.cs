@@ -170,6 +170,9 @@ public sealed record VolumeGroup(IReadOnlyList<VolumeStanding> Volumes, IReadOnl
 
     public bool HasPodOnPrimary { get; init; }
 
+    /// <summary>True if a pod also uses a claim outside this group, which a failover does not take back.</summary>
+    public bool HasOtherClaims { get; init; }
+
     /// <summary>True if a pod waits for a node.</summary>
     public bool HasWaitingPod { get; init; }
 

@@ -41,6 +41,10 @@ public sealed class OperationSimulationTests
     public void Writes_that_reached_only_a_retired_standby_are_kept_and_named() =>
         Assert.Null(Run.Execute(new RunOptions(32231393) { Scenario = Scenario.Copies }).Broken);
 
+    [Fact]
+    public void Offer_warns_if_the_other_claim_of_the_pod_has_become_local() =>
+        Assert.Null(Run.Execute(new RunOptions(43000734) { Scenario = Scenario.Copies }).Broken);
+
     private static void RunSeeds(Scenario scenario, ulong count)
     {
         for (ulong seed = 1; seed <= count; seed++)
