@@ -305,42 +305,8 @@ public sealed class ContainerdRuntime : IContainerRuntime
             : Opened<IContainerSession>.Failed(answer.Message);
     }
 
-    public async Task<Opened<IContainerSession>> AttachAsync(string runtimeId, bool input, CancellationToken cancellation)
-    {
-        bool terminal = (await StatusAsync(runtimeId, cancellation))?.Status.Annotations.ContainsKey(PodConfigs.Terminal) == true;
-        var streams = new SessionStreams(input, Output: true, Errors: !terminal, terminal);
-        if (terminal || !input) return await OpenAttachmentAsync(runtimeId, streams, cancellation);
-
-        Opened<IContainerSession> errors = await OpenAttachmentAsync(runtimeId, new SessionStreams(Errors: true), cancellation);
-        if (errors.Value is not ContainerdSession second) return errors;
-        Opened<IContainerSession> main = default;
-        try
-        {
-            main = await OpenAttachmentAsync(runtimeId, streams with { Errors = false }, cancellation);
-            return main.Value is null ? main : new SplitAttachment(main.Value, second);
-        }
-        finally
-        {
-            if (main.Value is null) await second.DisposeAsync();
-        }
-    }
-
-    private async Task<Opened<IContainerSession>> OpenAttachmentAsync(
-        string runtimeId, SessionStreams streams, CancellationToken cancellation)
-    {
-        var request = new Cri.AttachRequest
-        {
-            ContainerId = runtimeId,
-            Stdin = streams.Input,
-            Stdout = streams.Output,
-            Stderr = streams.Errors,
-            Tty = streams.Terminal,
-        };
-        ContainerdAnswer<Cri.StreamResponse> answer = await _containerd.AskAsync(_containerd.Pods.AttachAsync, request, cancellation);
-        return answer.Value is { } address
-            ? await ContainerdSession.OpenAsync(address.Url, streams, cancellation)
-            : Opened<IContainerSession>.Failed(answer.Message);
-    }
+    public Task<Opened<IContainerSession>> AttachAsync(string runtimeId, bool input, CancellationToken cancellation) =>
+        ContainerdAttachment.OpenAsync(_containerd, runtimeId, input, cancellation);
 
     public async Task<Opened<Socket>> DialAsync(ObservedSandbox sandbox, int port, CancellationToken cancellation) =>
         await ProcessOfSandboxAsync(sandbox.RuntimeId, cancellation) is { } process

@@ -11,9 +11,6 @@ internal sealed class PodConfigs(RuntimeNode node, string logFolder, string grou
     /// <summary>The pod's address, for the program that tells containerd about it; see <see cref="PodLinkage"/>.</summary>
     public const string Address = "hive.io/address";
 
-    /// <summary>On a container that has a terminal: who attaches to it must say so.</summary>
-    public const string Terminal = "hive.io/terminal";
-
     public string GroupParent => groupParent;
 
     public Cri.PodSandboxConfig Sandbox(SandboxSpec spec)
@@ -52,7 +49,6 @@ internal sealed class PodConfigs(RuntimeNode node, string logFolder, string grou
         config.Devices.Add(spec.Devices.Select(
             d => new Cri.Device { HostPath = d.Source, ContainerPath = d.Target, Permissions = d.ReadOnly ? "mr" : "mrw" }));
         config.Labels.Add(ContainerLabels.For(node, spec.Pod, spec.Container, spec.Attempt, spec.SpecHash));
-        if (spec.Tty) config.Annotations[Terminal] = "true";
         Cri.PodSandboxConfig sandbox = Sandbox(new SandboxSpec(spec.Pod, spec.Sandbox.Attempt, spec.Hostname, spec.HostNetwork, [])
         {
             Address = spec.Sandbox.Address,
