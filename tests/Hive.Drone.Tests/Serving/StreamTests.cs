@@ -168,6 +168,19 @@ public abstract class StreamTests(IPodEngine engine) : IAsyncLifetime
         Assert.Equal(LargeBytes, await CountAsync(attached[Output]));
     }
 
+    [Fact]
+    public async Task Attach_succeeds_only_if_the_last_of_many_lines_has_arrived()
+    {
+        const int Lines = 200_000;
+        await RunAsync("writes", $"read start; seq {Lines}", c => c with { Stdin = true }, restart: "Never");
+        await using WebSocketChannels attached = await OpenAsync("attach/default/writes/main?stdin=1&stdout=1", "v5.channel.k8s.io");
+
+        await attached[Input].WriteAsync("\n"u8.ToArray());
+
+        bool isWhole = (await TextAsync(attached[Output])).EndsWith($"\n{Lines}\n", StringComparison.Ordinal);
+        Assert.Contains(isWhole ? "Success" : "containerd has dropped", await TextAsync(attached[Status]), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(Output, Errors)]
     [InlineData(Errors, Output)]
@@ -396,11 +409,27 @@ public sealed class DockerStreamTests(DockerEngine engine) : StreamTests(engine)
 {
     private readonly DockerEngine _engine = engine;
 
-    [Fact]
-    public async Task Attach_fails_if_the_engine_is_killed()
+    [Theory]
+    [InlineData("\u0010\u0011", "")]
+    [InlineData("\u0010", "\u0011")]
+    public async Task Keys_that_detach_a_terminal_are_no_failure(string first, string second)
     {
-        await RunAsync("counts", "while echo more; do sleep 1; done");
-        await using WebSocketChannels attached = await OpenAsync("attach/default/counts/main?stdout=1", "v5.channel.k8s.io");
+        await RunAsync("reads", "cat", c => c with { Stdin = true, Tty = true });
+        await using WebSocketChannels attached = await OpenAsync("attach/default/reads/main?stdin=1&stdout=1&tty=1", "v5.channel.k8s.io");
+
+        await attached[Input].WriteAsync(Encoding.ASCII.GetBytes(first));
+        if (second.Length > 0) await attached[Input].WriteAsync(Encoding.ASCII.GetBytes(second));
+
+        Assert.Contains("Success", await TextAsync(attached[Status]), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false, "stdout=1")]
+    [InlineData(true, "stdin=1&stdout=1&tty=1")]
+    public async Task Attach_fails_if_the_engine_is_killed(bool terminal, string streams)
+    {
+        await RunAsync("counts", "while echo more; do sleep 1; done", c => c with { Stdin = terminal, Tty = terminal });
+        await using WebSocketChannels attached = await OpenAsync($"attach/default/counts/main?{streams}", "v5.channel.k8s.io");
         await attached[Output].ReadExactlyAsync(new byte[1]);
 
         await _engine.KillAsync();

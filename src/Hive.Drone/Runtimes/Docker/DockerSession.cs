@@ -6,10 +6,10 @@ namespace Hive.Drone.Runtimes.Docker;
 
 /// <summary>The engine's connection to a command, or to the main program of a container.</summary>
 /// <param name="findProcess">Returns the id of the program's process, or zero if it does not run.</param>
-/// <param name="checkEnd">Throws if the output has ended too early. Its argument is true if the input has ended.</param>
+/// <param name="checkEnd">Throws if the output has ended too early. Its argument tells how the client has left the input.</param>
 internal sealed class DockerSession(
     MultiplexedStream stream, Func<int, int, CancellationToken, Task> resize, Func<CancellationToken, Task<int?>> exitCode,
-    Func<CancellationToken, Task<long>> findProcess, Func<bool, CancellationToken, Task>? checkEnd = null) : IContainerSession
+    Func<CancellationToken, Task<long>> findProcess, Func<InputEnd, CancellationToken, Task>? checkEnd = null) : IContainerSession
 {
     private const int BufferBytes = 32 * 1024;
 
@@ -22,17 +22,22 @@ internal sealed class DockerSession(
     private static readonly TimeSpan ExitPoll = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan AnswerPatience = TimeSpan.FromMilliseconds(500);
     private Task<long>? _process;
-    private volatile bool _hasInputEnded;
+    private volatile InputEnd _inputEnd;
+    private byte _lastInput;
+
+    /// <summary>Ctrl-P and Ctrl-Q.</summary>
+    private static ReadOnlySpan<byte> DetachKeys => [0x10, 0x11];
 
     public async ValueTask WriteAsync(ReadOnlyMemory<byte> input, CancellationToken cancellation)
     {
+        NoteDetachKeys(input.Span);
         ArraySegment<byte> bytes = MemoryMarshal.TryGetArray(input, out ArraySegment<byte> own) ? own : input.ToArray();
         await stream.WriteAsync(bytes.Array!, bytes.Offset, bytes.Count, cancellation);
     }
 
     public ValueTask EndInputAsync(CancellationToken cancellation)
     {
-        _hasInputEnded = true;
+        _inputEnd = InputEnd.Closed;
         stream.CloseWrite();
         return ValueTask.CompletedTask;
     }
@@ -54,7 +59,7 @@ internal sealed class DockerSession(
             if (!readsAhead) await writing;
             readAhead = readsAhead ? readAhead + part.Count + WriteOverhead : 0;
         }
-        await Task.WhenAll(writing, checkEnd?.Invoke(_hasInputEnded, cancellation) ?? Task.CompletedTask);
+        await Task.WhenAll(writing, checkEnd?.Invoke(_inputEnd, cancellation) ?? Task.CompletedTask);
     }
 
     public Task ResizeAsync(int columns, int rows, CancellationToken cancellation) => resize(columns, rows, cancellation);
@@ -65,6 +70,14 @@ internal sealed class DockerSession(
     {
         stream.Dispose();
         return ValueTask.CompletedTask;
+    }
+
+    private void NoteDetachKeys(ReadOnlySpan<byte> input)
+    {
+        if (input.IsEmpty) return;
+        bool completesKeys = _lastInput == DetachKeys[0] && input[0] == DetachKeys[1];
+        if (completesKeys || input.IndexOf(DetachKeys) >= 0) _inputEnd = InputEnd.DetachKeys;
+        _lastInput = input[^1];
     }
 
     private static async Task WriteAfterAsync(Task earlier, Stream target, byte[] data, CancellationToken cancellation)
@@ -97,4 +110,12 @@ internal sealed class DockerSession(
         long process = _process.IsCompletedSuccessfully ? await _process : 0;
         return !Directory.Exists(string.Create(CultureInfo.InvariantCulture, $"/proc/{process}"));
     }
+}
+
+/// <summary>What a client has sent that can make the engine detach it.</summary>
+internal enum InputEnd
+{
+    None,
+    DetachKeys,
+    Closed,
 }
