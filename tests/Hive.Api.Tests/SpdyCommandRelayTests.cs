@@ -34,6 +34,14 @@ public sealed class SpdyCommandRelayTests
         Assert.Equal(sent, await RelayAsync(sent, protocol));
     }
 
+    [Fact]
+    public async Task Space_before_the_status_does_not_count_as_one()
+    {
+        byte[] received = await RelayAsync([.. Start, .. Data(Status, " ")], "v4.channel.k8s.io");
+
+        Assert.Contains("\"status\":\"Failure\"", Encoding.UTF8.GetString(received), StringComparison.Ordinal);
+    }
+
     /// <summary>Returns what the client has received. The relay must keep its connection until the client closes it.</summary>
     private static async Task<byte[]> RelayAsync(byte[] fromDrone, string protocol)
     {

@@ -101,7 +101,9 @@ internal sealed class SpdyCommandRelay(Stream client, Stream drone, string proto
             _open.Add(BinaryPrimitives.ReadInt32BigEndian(content));
             _hasReplied = true;
         }
-        if (header is { Kind: null, Stream: StatusStream, Length: > 0 }) _hasStatus = true;
+
+        // A drone sends a space long before the status.
+        if (header is { Kind: null, Stream: StatusStream } && content.ContainsAnyExcept((byte)' ')) _hasStatus = true;
         if (header is { Kind: null, IsLast: true }) _open.Remove(header.Stream);
     }
 

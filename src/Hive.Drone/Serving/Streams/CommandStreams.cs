@@ -95,6 +95,13 @@ internal sealed class CommandStreams : IAsyncDisposable
         };
     }
 
+    /// <summary>
+    /// Sends a space, which JSON allows before the status. kubectl takes an empty status for success, but
+    /// cannot parse a space alone. So it fails if a queen dies before the real status has passed.
+    /// </summary>
+    private static ValueTask BeginStatusAsync(Stream? status, CancellationToken cancellation) =>
+        status?.WriteAsync(" "u8.ToArray(), cancellation) ?? ValueTask.CompletedTask;
+
     /// <summary>Over SPDY, the client opens each stream separately, and a header tells its purpose.</summary>
     private static async Task<CommandStreams?> OverAsync(SpdyConnection connection, string protocol, CommandOptions options)
     {
@@ -108,13 +115,14 @@ internal sealed class CommandStreams : IAsyncDisposable
             await foreach (SpdyStream stream in connection.OpenedAsync(timeout.Token))
             {
                 streams[stream.Header("streamtype")] = stream;
-                if (streams.Count == expected)
-                {
-                    return new CommandStreams(connection, connection.Gone, name => streams.GetValueOrDefault(name), protocol == Version4);
-                }
+                if (streams.Count < expected) continue;
+
+                bool reportsExitCodes = protocol == Version4;
+                if (reportsExitCodes) await BeginStatusAsync(streams.GetValueOrDefault("error"), timeout.Token);
+                return new CommandStreams(connection, connection.Gone, name => streams.GetValueOrDefault(name), reportsExitCodes);
             }
         }
-        catch (OperationCanceledException)
+        catch (Exception end) when (end is OperationCanceledException or IOException)
         {
             // The client has disconnected or did not open the requested streams. So there is no stream on which to report an error.
             await connection.DisposeAsync();
