@@ -28,9 +28,10 @@ public sealed class RehearsalTests
         ModelScan.Prefixes.Select(prefix => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(prefix));
 
     /// <summary>A node whose drone renews its session.</summary>
-    private void Join(string name, string cpu)
+    private void Join(string name, string cpu, StringMap? labels = null)
     {
-        var node = _cluster.Put(Samples.Node(name, cpu: cpu));
+        Node sample = Samples.Node(name, cpu: cpu);
+        var node = _cluster.Put(sample with { Metadata = sample.Metadata with { Labels = labels ?? sample.Metadata.Labels } });
         var lease = new LeaseId(name[^1]);
         _cluster.Apply(new LeaseGrantCommand(lease, 4));
         var record = $$"""{"nodeUid":"{{node.Metadata.Uid}}","bootId":"b","lease":"{{lease}}"}""";
@@ -105,6 +106,30 @@ public sealed class RehearsalTests
         var pods = Rehearse(_ => { }, "n1");
 
         Assert.Equal(hasCopy ? ["n3"] : [], pods.Where(one => one.Fate == PodFate.Starts).Select(one => one.Node));
+    }
+
+    [Theory]
+    [InlineData(null, true)]
+    [InlineData("false", false)]
+    public void First_claim_with_a_standby_gets_a_volume_unless_the_node_cannot_hold_one(string? label, bool starts)
+    {
+        Join("n1", cpu: "2", label is null ? null : StringMap.Of((StandbyStorage.NodeLabel, label)));
+        _cluster.Put(new Namespace { Metadata = new ObjectMeta { Name = "default" } });
+        _cluster.Put(BuiltInClasses.Create(StandbyStorage.ClassName));
+        _cluster.Put(new PersistentVolumeClaim
+        {
+            Metadata = new() { Namespace = "default", Name = "data" },
+            Spec = Situations.Claim("data").Spec with { StorageClassName = StandbyStorage.ClassName, VolumeMode = "Filesystem" },
+            Status = new() { Phase = PersistentVolumeClaimPhase.Pending },
+        });
+        _cluster.Settle();
+        PodSpec pod = Samples.Spec() with { Volumes = [new() { Name = "data", PersistentVolumeClaim = new() { ClaimName = "data" } }] };
+        Deployment database = Samples.Deployment("db", 1);
+        database = database with { Spec = database.Spec with { Template = database.Spec.Template with { Spec = pod } } };
+
+        var pods = Rehearse(branch => Put(branch, database, Resources.Deployments));
+
+        Assert.Equal(starts, Assert.Single(pods).Fate == PodFate.Starts);
     }
 
     [Fact]

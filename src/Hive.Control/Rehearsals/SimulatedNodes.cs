@@ -38,6 +38,7 @@ internal sealed class SimulatedNodes(StoreBranch branch, SortedSet<string> lost)
         if (_failing is null)
         {
             SimulatedFailovers.Apply(branch, view, lost);
+            SimulatedStandbyLabels.Apply(branch, view);
             _failing = new FailingTemplates(view.All<Pod>().Select(pod => pod.Value), branch.Now.Wall.ToDateTime());
             _changed.UnionWith(view.All<Pod>().Where(pod => !PodStatuses.IsReady(pod.Value)).Select(pod => pod.Key));
         }
