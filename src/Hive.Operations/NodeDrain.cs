@@ -47,11 +47,13 @@ public sealed record NodeDrain(string Node, bool LosesPods, bool LosesFiles, lon
     private static string Straggler(Pod pod) =>
         $"{DrainPlan.NameOf(pod)} is still there; ask {ShellCommand.Cite($"hive why -n {pod.Namespace} pod/{pod.Name}")}";
 
-    private static string Evicted(Pod pod)
+    private static string Evicted(Facts facts, Pod pod)
     {
+        string evicted = $"{DrainPlan.NameOf(pod)} is evicted";
+        if (StandbyHandover.FindStandby(facts, pod) is { } standby) return $"{evicted}. Its data moves to the standby on {standby}";
+
         bool hasClaim = pod.Spec.Volumes.Any(volume => volume.PersistentVolumeClaim is not null);
-        string remark = hasClaim ? ". If its volume is a local one, its successor waits for the node" : "";
-        return $"{DrainPlan.NameOf(pod)} is evicted{remark}";
+        return hasClaim ? $"{evicted}. If its volume is a local one, its successor waits for the node" : evicted;
     }
 
     private bool IsLate(Facts facts) => facts.Age.TotalSeconds >= TimeoutSeconds;
@@ -77,7 +79,7 @@ public sealed record NodeDrain(string Node, bool LosesPods, bool LosesFiles, lon
                 continue;
             }
             var eviction = new Step.Evict(pod);
-            if (facts.RefusalOf(eviction) is not { } refusal) return new Decision.Run(eviction, Success: Evicted(pod));
+            if (facts.RefusalOf(eviction) is not { } refusal) return new Decision.Run(eviction, Success: Evicted(facts, pod));
 
             bool isGone = refusal.Code is OperationRefusal.NotFound or OperationRefusal.Conflict;
             if (isGone) continue;

@@ -36,14 +36,29 @@ public sealed class StandbyHandover
     /// <summary>Says for which copy the pod's successor would have to wait. Returns null if there is none.</summary>
     public static string? FindMissingCopy(Facts facts, Pod pod)
     {
-        if (!PodClaims.Of(pod).Any()) return null;
+        foreach ((string claim, StandbyRecord record) in ListRecords(facts, pod))
+        {
+            if (record.IsSettled && FindMissingCopy(facts, record, claim) is { } missing) return missing;
+        }
+        return null;
+    }
+
+    /// <summary>Finds the node that is the standby of all claims of a pod. Returns null if there is none.</summary>
+    public static string? FindStandby(Facts facts, Pod pod)
+    {
+        string?[] standbys = [.. ListRecords(facts, pod).Select(pair => pair.Record.Standby)];
+        bool coversAll = standbys.Length == PodClaims.Of(pod).Distinct().Count();
+        return coversAll && standbys.Distinct().ToArray() is [var only] ? only : null;
+    }
+
+    private static IEnumerable<(string Claim, StandbyRecord Record)> ListRecords(Facts facts, Pod pod)
+    {
+        if (!PodClaims.Of(pod).Any()) yield break;
         foreach (PersistentVolume volume in new StandbyHandover(facts, pod.Spec.NodeName).ListVolumes())
         {
             if (volume.Spec.ClaimRef is not { } claim || claim.Namespace != pod.Namespace) continue;
-            if (!PodClaims.Of(pod).Contains(claim.Name) || StandbyStorage.RecordOf(volume) is not { IsSettled: true } record) continue;
-            if (FindMissingCopy(facts, record, claim.Name) is { } missing) return missing;
+            if (PodClaims.Of(pod).Contains(claim.Name) && StandbyStorage.RecordOf(volume) is { } record) yield return (claim.Name, record);
         }
-        return null;
     }
 
     private static string? FindMissingCopy(Facts facts, StandbyRecord record, string claim)

@@ -61,8 +61,8 @@ public sealed class StandbyDrainTests : HttpMessageHandler
 
     [Theory]
     [InlineData(false, null, "n2 has no copy of its claim orders yet")]
-    [InlineData(true, null, "evict")]
-    [InlineData(true, "n2", "evict")]
+    [InlineData(true, null, "is evicted. Its data moves to the standby on n2")]
+    [InlineData(true, "n2", "is evicted. Its data moves to the standby on n2")]
     [InlineData(true, "n3", "n2, the standby of its claim orders, takes no pods")]
     public async Task Drain_evicts_a_pod_only_when_its_standby_has_a_copy(bool hasCopy, string? openNode, string expected)
     {
@@ -79,7 +79,7 @@ public sealed class StandbyDrainTests : HttpMessageHandler
 
         Decision next = await AskAsync(drain.Next);
 
-        Assert.Contains(expected, next is Decision.Run run ? run.Step.Subject : Assert.IsType<Decision.Hindered>(next).Reason);
+        Assert.Contains(expected, next is Decision.Run run ? run.Success : Assert.IsType<Decision.Hindered>(next).Reason);
     }
 
     [Fact]
