@@ -71,7 +71,7 @@ export async function upkeep(content, words, signal) {
     keepFresh(troubles, ASK_EVERY, signal, ofCluster, diagnoses => listOf(diagnoses, opened, true)),
     keepFresh(operations, OPERATIONS_EVERY, signal, () => readOperations(signal), tableOf),
     keepFresh(capacity, ASK_EVERY, signal, ofNodes, capacityOf),
-    keepFresh(facts, ASK_EVERY, signal, async () => await mayGet('/hive/v1/queens') && get(FACTS, { signal }), known => known
+    keepFresh(facts, ASK_EVERY, signal, async () => await mayGet(FACTS) && get(FACTS, { signal }), known => known
       ? [make('h2', {}, 'Backups'), backupsOf(known), make('h2', {}, 'Disks'), disksOf(known),
         make('h2', {}, 'Certificates'), certificatesOf(known)]
       : soft('You may not see backups, disks and certificates.')),
