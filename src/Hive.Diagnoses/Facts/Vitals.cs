@@ -36,7 +36,7 @@ public static class Vitals
         return queen.State switch
         {
             QueenFacts.NotAnswering => new("queen-down", queen.IsExcused ? Severity.Warning : Severity.Failure, "does not answer", found,
-                "start it, or check its machine and its network"),
+                "start it, or check its machine and its network. If it stops at each start, `journalctl -u hive-queen@NAME` says why"),
             QueenFacts.Stalled => new("queen-stalled", Severity.Failure, "does not advance", found, Look),
             QueenFacts.Rebuilding => new("queen-rebuilding", Severity.Warning, "copies the state from the others", found,
                 "stop no other queen until that is done"),

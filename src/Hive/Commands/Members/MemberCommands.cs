@@ -116,7 +116,8 @@ internal static class MemberCommands
             await session.RemoveAsync(member, parsed.GetValue(Force), cancellation);
             session.Print(
                 new JsonObject { ["removed"] = MemberTable.Id(member.Id) },
-                output => output.WriteLine($"{MemberTable.Title(member)} is removed; its data folder can be deleted"));
+                output => output.WriteLine($"{MemberTable.Title(member)} is removed; its data folder can be deleted. "
+                    + "A drone on its machine has a data folder of its own, which may hold volumes"));
             return 0;
         }));
         return command;
