@@ -82,6 +82,35 @@ public sealed class StandbyVolumeTests
         Assert.DoesNotContain("hive volume restore", found.Remedy, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Failover_says_that_a_disk_without_the_files_went_back(bool wasKnownAtFailover)
+    {
+        long now = _world.Now.ToUnixTimeSeconds();
+        StandbySetback? setback = wasKnownAtFailover ? new StandbySetback() : null;
+        var failover = new StandbyFailover("n2", 7, new SnapshotId(7, 1, now - 12), now, setback);
+
+        Diagnosis found = Assert.Single(Why(Well with { LastFailover = failover, LacksKeptFiles = true }));
+
+        Assert.Matches("disk (of n2 )?went back", $"{found.Cause}. {found.Remedy}");
+    }
+
+    [Theory]
+    [InlineData("n2", "Once n2 is back with its disk")]
+    [InlineData("gone", "Node gone was removed")]
+    public void Failover_waits_only_for_a_node_that_is_in_the_cluster(string node, string start)
+    {
+        _world.Put("{kind: Node, metadata: {name: n2}, status: {conditions: [{type: Ready, status: 'True'}]}}");
+        long now = _world.Now.ToUnixTimeSeconds();
+        var failover = new StandbyFailover(node, 7, new SnapshotId(7, 1, now - 12), now);
+
+        Diagnosis found = Assert.Single(Why(Well with { LastFailover = failover }));
+
+        Assert.StartsWith(start, found.Remedy, StringComparison.Ordinal);
+        Assert.Contains("hive volume restore v-kept-7", found.Remedy, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Fork_names_its_moment_and_the_kept_files()
     {
@@ -103,7 +132,7 @@ public sealed class StandbyVolumeTests
 
         Diagnosis found = Assert.Single(Why(Well with { LastFork = fork }));
 
-        Assert.Contains("hive volume restore v-kept-7 --node n2", found.Remedy, StringComparison.Ordinal);
+        Assert.Contains($"hive volume restore v-kept-7 --node n2 -n {found.Subject.Namespace} ", found.Remedy, StringComparison.Ordinal);
     }
 
     [Fact]

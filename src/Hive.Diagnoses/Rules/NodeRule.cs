@@ -73,7 +73,8 @@ internal static class NodeRule
         {
             return ($"the queens refuse the drone of node {node.Name}, because its certificate expired at {Time.From(end)}",
                 "Stop the drone, and run the line of a new `hive token create` on its machine. Its volumes stay. "
-                + "If that machine has never joined by a token, copy its files from `hive certs` instead.");
+                + "If that machine has never joined by a token, run `hive certs` on a machine with ca.key instead. "
+                + $"Then copy pki/{node.Name}.crt and pki/{node.Name}.key from there, and start the drone.");
         }
         if (NodeShutdown.IsShownBy(node)) return ($"node {node.Name} was shut down", "Start the machine again.");
         if (ready?.Status != ConditionStatus.Unknown)
@@ -143,8 +144,8 @@ internal static class NodeRule
             (DiskUsers.PushedImages, "`hive image list` shows the pushed images, and `hive image remove IMAGE` frees one."),
             (DiskUsers.IdleVolume, "`hive volume list` shows the claim of each volume, and `hive volume remove NAME` frees a deleted one "
                 + "for good. An `ephemeral` volume goes when you delete its finished pod or Job. A stopped application needs its claim."),
-            (DiskUsers.FinishedPods, "`hive get pods -A` shows the finished pods, and `hive delete pod NAME` frees one."),
-            (DiskUsers.Claim, "`hive volume move CLAIM --to NODE` moves a claim to another disk."),
+            (DiskUsers.FinishedPods, "`hive get pods -A` shows the finished pods, and `hive delete pod NAME -n NAMESPACE` frees one."),
+            (DiskUsers.Claim, "`hive volume move CLAIM -n NAMESPACE --to NODE` moves a claim to another disk."),
         ];
         IEnumerable<string> named = remedies.Where(one => message.Contains($" {one.User} ", StringComparison.Ordinal))
             .Select(one => one.Remedy);

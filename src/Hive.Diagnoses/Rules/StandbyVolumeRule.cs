@@ -45,7 +45,8 @@ internal static class StandbyVolumeRule
             }
             if (record.LastFailover is { } last && IsRecent(cluster, last.UnixSeconds))
             {
-                yield return new Trouble(name, "went back in a failover", WentBack(claim, volume, last, record.LacksKeptFiles));
+                string remedy = record.LacksKeptFiles ? ExplainMissingFiles(last) : AdviseRestore(cluster, claim, volume, last);
+                yield return new Trouble(name, "went back in a failover", WentBack(claim, last, remedy));
             }
             if (record.LastFork is { } fork && IsRecent(cluster, fork.UnixSeconds))
             {
@@ -131,16 +132,10 @@ internal static class StandbyVolumeRule
         return new Finding("standby-rollback", cause, remedy) { Severity = Severity.Warning, HasDeadline = true };
     }
 
-    private static Finding WentBack(PersistentVolumeClaim claim, PersistentVolume volume, StandbyFailover failover, bool lacksFiles)
+    private static Finding WentBack(PersistentVolumeClaim claim, StandbyFailover failover, string remedy)
     {
-        string folder = StandbyStorage.KeptFolder(LocalStorage.FolderOf(volume)!, failover.Epoch);
         string reason = failover.Setback is { } setback ? $", because {setback.Describe(failover.From)}" : "";
         string cause = $"claim {claim.Name} has left {failover.From}{reason}, and its data went back to {Show(failover.BackTo)}";
-        string restore = ShellCommand.Cite($"hive volume restore {folder} --as NAME");
-        string remedy = failover.Setback is null
-            ? $"Once {failover.From} is back with its disk, {restore} gives its later writes a claim. They expire."
-            : $"If you need the files of {failover.From}, {restore} gives them a claim. They expire.";
-        if (lacksFiles) remedy = $"The disk of {failover.From} lacks the files of that time, so it has no later writes to fetch.";
         return new Finding("standby-failover", cause, remedy)
         {
             Key = $"{failover.Epoch}",
@@ -149,19 +144,43 @@ internal static class StandbyVolumeRule
         };
     }
 
+    private static string ExplainMissingFiles(StandbyFailover failover)
+    {
+        string lack = $"The disk of {failover.From} lacks the files of that time, so it has no later writes to fetch.";
+        if (failover.Setback is not null) return lack;
+
+        // The failover began before the node showed its disk, so the cause names no reason.
+        return $"{lack} Unless you have removed them, that disk went back, as after the restore of a VM snapshot, or was replaced.";
+    }
+
+    private static string AdviseRestore(ClusterView cluster, PersistentVolumeClaim claim, PersistentVolume volume, StandbyFailover failover)
+    {
+        string node = failover.From;
+        string folder = StandbyStorage.KeptFolder(LocalStorage.FolderOf(volume)!, failover.Epoch);
+        string restore = ShellCommand.Cite($"hive volume restore {folder} -n {claim.Namespace} --as NAME");
+        if (cluster.Lacks<Node>("", node))
+        {
+            return $"Node {node} was removed, so there is nothing to do. If you need its files and still have its disk, "
+                + $"let it join again with the same name. Then {restore} gives them a claim.";
+        }
+        return failover.Setback is null
+            ? $"Once {node} is back with its disk, {restore} gives its later writes a claim. They expire."
+            : $"If you need the files of {node}, {restore} gives them a claim. They expire.";
+    }
+
     private static Finding Forked(PersistentVolumeClaim claim, PersistentVolume volume, StandbyFork fork)
     {
         string folder = StandbyStorage.KeptFolder(LocalStorage.FolderOf(volume)!, fork.Kept);
         string cause = $"claim {claim.Name} went back to {Show(fork.BackTo)}, and its pods went on from there. "
             + $"{fork.Node} has the missing writes up to {fork.Kept.Taken}";
-        string restore = ShellCommand.Cite($"hive volume restore {folder} --as NAME");
+        string restore = ShellCommand.Cite($"hive volume restore {folder} -n {claim.Namespace} --as NAME");
         string remedy = $"{restore} gives these files a claim. They expire.";
         if (fork.HasOwnCopy)
         {
             string own = StandbyStorage.KeptFolder(LocalStorage.FolderOf(volume)!, fork.Kept.Epoch);
             cause += ", and any that the pods on that node made afterwards";
-            remedy = $"{ShellCommand.Cite($"hive volume restore {own} --node {fork.Node} --as NAME")} gives all of them a claim. "
-                + $"The files of that moment are in {folder}, and expire.";
+            string restoreAll = ShellCommand.Cite($"hive volume restore {own} --node {fork.Node} -n {claim.Namespace} --as NAME");
+            remedy = $"{restoreAll} gives all of them a claim. The files of that moment are in {folder}, and expire.";
         }
         return new Finding("standby-fork", cause, remedy)
         {

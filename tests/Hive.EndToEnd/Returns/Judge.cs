@@ -150,7 +150,7 @@ internal sealed partial class Judge(Stage stage, Action<string> say)
         Match advice = RestoreAdvice().Match($"{trouble["remedy"]}");
         Assert.True(advice.Success, $"a machine still had {orders.Length} lost orders, and no way to them is named: {TextOf(trouble)}");
         await Desk.UntilAsync(() => FindAbsentFolderAsync(advice.Groups[2].Value));
-        (await Desk.TypeAsync($"{advice.Groups[1].Value} --as kept -n {Owner.Namespace}")).Must();
+        (await Desk.TypeAsync($"{advice.Groups[1].Value} --as kept")).Must();
 
         const string Script = "cd /data/postgres; rm -f postmaster.pid; echo select number from orders | postgres --single -D . postgres";
         await Desk.CreateAsync(Stage.Pods, $$"""
