@@ -22,6 +22,7 @@ internal static partial class Lots
         ["ReplacedFileTests"] = 360,
         ["CopiesTests"] = 300,
         ["UpgradeCommandTests"] = 300,
+        ["StandbyRemedyTests"] = 300,
         ["AcmeTests"] = 240,
         ["DashboardTests"] = 240,
         ["DeadNodeAlertTests"] = 240,

@@ -12,4 +12,8 @@ internal static class PrintedCommand
 
     public static async Task RunAsync(TestCluster cluster, string line) =>
         (await Tool.RunAsync("sh", ["-c", $"{Function}\n{line}", Tool.Hive, Path.Combine(cluster.Folder, "client.json")])).Must();
+
+    /// <summary>The same in another network namespace.</summary>
+    public static async Task RunAsync(string place, string profile, string line) =>
+        (await Tool.RunAsync("nsenter", [$"--net={place}", "sh", "-c", $"{Function}\n{line}", Tool.Hive, profile])).Must();
 }

@@ -11,7 +11,7 @@ namespace Hive.Tests.Backups;
 /// <summary>One of two nodes dies with all volumes and the only copies of two pushed images, and returns later.</summary>
 public sealed class LostNodeTests : IAsyncLifetime
 {
-    private const string Lost = "drone-2", Other = "drone-1";
+    private const string Lost = "drone-2", Other = "drone-1", Why = "/hive/v1/why";
     private const string Recorded = "localhost:1/app:1", Unrecorded = "localhost:1/old:1";
     private const string Size = "spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi} } }";
 
@@ -62,6 +62,7 @@ public sealed class LostNodeTests : IAsyncLifetime
         await AssertRunsWithSavedDataAsync();
         Assert.Equal("newer than the backup", (await Api.GetAsync<Pod>("default", "solo")).Metadata.Annotations.Get("note"));
         await ReturnAsync(newer);
+        await RemoveLeftFilesAsync();
         await LoseFolderAsync();
     }
 
@@ -148,9 +149,36 @@ public sealed class LostNodeTests : IAsyncLifetime
 
         ToolResult list = await _cluster.HiveAsync("volume", "list");
         Assert.Contains($"{Lost} has the files that default/data had before its restore", list.Error, StringComparison.Ordinal);
-        await _cluster.Client.UntilSaysAsync("/hive/v1/why", $"node {Lost} is back with files that may be newer");
-        await HiveAsync("volume", "restore", (await VolumeAsync("data")).Name, "--node", Lost, "--as", "found");
+        string restore = await UntilAdvisedAsync("data", "hive volume restore");
+        await HiveAsync(restore.Replace("NAME", "found", StringComparison.Ordinal).Split(' ')[1..]);
         Assert.Equal((newer, "newer"), (await FileAsync("found"), await File.ReadAllTextAsync(newer)));
+    }
+
+    private async Task RemoveLeftFilesAsync()
+    {
+        string left = In($"{Lost}/claims/{(await VolumeAsync("conf")).Name}");
+        string remove = await UntilAdvisedAsync("conf", "hive volume remove");
+        Assert.True(Directory.Exists(left));
+
+        await HiveAsync([.. remove.Split(' ')[1..], "--yes"]);
+
+        await _cluster.Client.UntilAsync(Why, why => FindLeftFiles(why, "conf") is null, "the warning has ended");
+        Assert.False(Directory.Exists(left));
+        Assert.Equal("conf", await File.ReadAllTextAsync(await FileAsync("conf")));
+    }
+
+    /// <summary>Returns one of the commands that the warning about a claim's former files names.</summary>
+    private async Task<string> UntilAdvisedAsync(string claim, string command)
+    {
+        JsonNode report = await _cluster.Client.UntilAsync(Why, why => FindLeftFiles(why, claim) is not null, $"{claim} has left files");
+        string remedy = $"{FindLeftFiles(report, claim)!["remedy"]}";
+        return remedy.Split('`').Single(part => part.StartsWith(command, StringComparison.Ordinal));
+    }
+
+    private static JsonNode? FindLeftFiles(JsonNode why, string claim)
+    {
+        string cause = $"claim {claim} was restored from a backup, and node {Lost} is back with files that may be newer";
+        return why["diagnoses"]!.AsArray().FirstOrDefault(one => $"{one!["cause"]}" == cause);
     }
 
     private async Task LoseFolderAsync()
