@@ -16,8 +16,7 @@ public sealed partial class NetworkRemedyTests(ITestOutputHelper output)
     public async Task Kept_copy_of_a_machine_gets_the_node_and_its_pod()
     {
         Needs.Root();
-        await using var site = new RemedyRack(output.WriteLine);
-        await site.StartAsync();
+        await using RemedyRack site = await RemedyRack.StartAsync(output.WriteLine);
         Machine original = site.Rack.Machines[0];
         await site.CreateAsync($$"""
             {apiVersion: v1, kind: Pod, metadata: {name: web, labels: {app: web} }, spec: {nodeName: {{original.Node}},

@@ -30,12 +30,22 @@ internal sealed class RemedyRack(Action<string> say) : IAsyncDisposable
          containers: [{name: main, image: 'local/shop:1', command: [sleep, '3600'], volumeMounts: [{name: data, mountPath: /data}]}]}
         """;
 
-    public async Task StartAsync()
+    public static async Task<RemedyRack> StartAsync(Action<string> say)
     {
-        await Rack.StartAsync(CancellationToken.None);
-        await UntilAsync(Rack.View.NodesProblemAsync);
-        await KubectlAsync("create", "namespace", Space);
-        await UntilAsync(async () => await AskAsync($"{Core}/serviceaccounts/default") is null ? "the namespace is not ready" : null);
+        var site = new RemedyRack(say);
+        try
+        {
+            await site.Rack.StartAsync(CancellationToken.None);
+            await UntilAsync(site.Rack.View.NodesProblemAsync);
+            await site.KubectlAsync("create", "namespace", Space);
+            await UntilAsync(async () => await site.AskAsync($"{Core}/serviceaccounts/default") is null ? "the namespace is empty" : null);
+            return site;
+        }
+        catch
+        {
+            await site.DisposeAsync();
+            throw;
+        }
     }
 
     public Task AddClaimAsync() => CreateAsync($$"""

@@ -18,9 +18,7 @@ public sealed class StandbyRemedyTests(ITestOutputHelper output) : IAsyncLifetim
     {
         Needs.Root();
         Needs.Installed("btrfs");
-        _site = new RemedyRack(line => output.WriteLine($"{Period.Now.TotalSeconds:0} s: {line}"));
-        await _site.StartAsync();
-        await _site.AddClaimAsync();
+        _site = await RemedyRack.StartAsync(line => output.WriteLine($"{Period.Now.TotalSeconds:0} s: {line}"));
     }
 
     public async Task DisposeAsync()
@@ -31,6 +29,7 @@ public sealed class StandbyRemedyTests(ITestOutputHelper output) : IAsyncLifetim
     [Fact]
     public async Task Deleted_pod_lets_the_failover_go_on_and_the_restore_fetches_the_last_write()
     {
+        await _site.AddClaimAsync();
         await _site.AddPodAsync("writer", RemedyRack.Claim);
         StandbyRecord before = await _site.WriteToBothAsync("saved");
         Machine primary = _site.MachineOf(before.Primary);
@@ -56,6 +55,7 @@ public sealed class StandbyRemedyTests(ITestOutputHelper output) : IAsyncLifetim
     [Fact]
     public async Task Restore_fetches_the_writes_of_a_standby_that_was_away_while_its_primary_went_back()
     {
+        await _site.AddClaimAsync();
         await _site.AddDeploymentAsync();
         StandbyRecord before = await _site.WriteToBothAsync("saved");
         Machine primary = _site.MachineOf(before.Primary), standby = _site.MachineOf(before.Standby);
@@ -80,6 +80,7 @@ public sealed class StandbyRemedyTests(ITestOutputHelper output) : IAsyncLifetim
     [Fact]
     public async Task Restore_fetches_the_writes_of_a_primary_that_the_restored_queens_have_forgotten()
     {
+        await _site.AddClaimAsync();
         await _site.AddDeploymentAsync();
         StandbyRecord before = await _site.WriteToBothAsync("saved");
         Machine third = _site.ThirdOf(before);
@@ -105,6 +106,7 @@ public sealed class StandbyRemedyTests(ITestOutputHelper output) : IAsyncLifetim
     [Fact]
     public async Task Rollback_of_the_files_finishes_an_interrupted_undo()
     {
+        await _site.AddClaimAsync();
         await _site.AddDeploymentAsync();
         await _site.KubectlAsync("create", "configmap", "note");
         await _site.WriteToBothAsync("saved");
