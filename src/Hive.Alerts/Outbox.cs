@@ -63,6 +63,16 @@ public sealed class Outbox(IncidentBook book)
         }
     }
 
+    /// <summary>Forgets the failures of a receiver that has accepted a test message, and ends its pause.</summary>
+    public void Resume(string name)
+    {
+        Absolve(failing => failing.Name == name);
+        foreach ((Receiver receiver, Line line) in _lines)
+        {
+            if (receiver.Name == name) (line.Failures, line.NotBefore, line.RepeatAt) = (0, TimeSpan.Zero, TimeSpan.Zero);
+        }
+    }
+
     /// <summary>News go first, and the rest of them with the next message. Repetitions take turns for the room that is left.</summary>
     private static Notice[] Fitting(IEnumerable<Notice> due, Receiver receiver, Line line)
     {

@@ -60,6 +60,8 @@ internal sealed class AlertEndpoint(StoreClient store, AlertRecords records, Cou
         Receiver[] chosen = [.. audience.Receivers.Where(one => name.Length == 0 || one.Name == name)];
         if (chosen.Length == 0) return StatusErrors.BadRequest($"{$"there is no receiver {name}".TrimEnd()}; `hive alert add` adds one");
         ReceiverState[] results = await Task.WhenAll(chosen.Select(one => TestAsync(request, one)));
+        HashSet<string> working = [.. results.Where(one => one.Problem is null).Select(one => one.Name)];
+        await ForgetFailuresAsync(working, request.Cancellation);
         return JsonSerializer.SerializeToNode(new ReceiverTests(results), AlertAnswerJson.Default.ReceiverTests)!.AsObject();
     }
 
@@ -71,6 +73,25 @@ internal sealed class AlertEndpoint(StoreClient store, AlertRecords records, Cou
         var message = Message.Test(receiver, request.User.Name, time.GetUtcNow());
         string? problem = await courier.SendAsync(message, quote, request.Cancellation);
         return new(receiver.Name, receiver.Kind, problem, answer.Length > 0 ? answer : null);
+    }
+
+    /// <summary>
+    /// Ends the trouble of these receivers, which would otherwise last until their next alert. If the
+    /// store takes no write, the trouble stays, and the caller still gets the result of the test.
+    /// </summary>
+    private async Task ForgetFailuresAsync(HashSet<string> receivers, CancellationToken cancellation)
+    {
+        for (int attempt = 0; attempt <= limits.ConflictRetries; attempt++)
+        {
+            if (!(await store.FreshAsync(cancellation)).TryGet(out StoreSnapshot? at, out _)) return;
+            Ledger ledger = AlertRecords.LedgerOf(at);
+            Ledger next = ledger with { Failing = ledger.Failing.RemoveAll(one => receivers.Contains(one.Name)) };
+            if (next.Failing.Count == ledger.Failing.Count) return;
+            byte[] json = JsonSerializer.SerializeToUtf8Bytes(next, AlertJson.Default.Ledger);
+            Outcome<Revision?> written = await records.ReplaceAsync(at, AlertRecords.LedgerKey, json, cancellation);
+            bool isConflict = written.TryGet(out Revision? revision, out _) && revision is null;
+            if (!isConflict) return;
+        }
     }
 
     private async Task<Outcome<JsonObject>> SilenceAsync(ApiRequest request)

@@ -102,6 +102,7 @@ internal sealed class AlertKeeper(
     {
         if (await ConfirmedAsync(cancellation) is not { } state) return;
         Desk desk = _led ??= new Desk(AlertRecords.LedgerOf(state));
+        ResumeTestedReceivers(desk, state);
         if (Now.Steady >= desk.NextLook && audience.Receivers.Any(one => one.Kind != Receiver.Heartbeat))
         {
             await ExamineAsync(desk, audience, cancellation);
@@ -113,6 +114,18 @@ internal sealed class AlertKeeper(
         }
         cancellation.ThrowIfCancellationRequested();
         Send(desk, audience, cancellation);
+    }
+
+    /// <summary>Any queen removes a failure from the stored ledger when its receiver accepts a test message.</summary>
+    private static void ResumeTestedReceivers(Desk desk, StoreSnapshot state)
+    {
+        if (desk.Stored.Failing.IsEmpty) return;
+        Ledger present = AlertRecords.LedgerOf(state);
+        foreach (FailingReceiver tested in desk.Stored.Failing.Except(present.Failing))
+        {
+            desk.Outbox.Resume(tested.Name);
+            desk.Stored = desk.Stored with { Failing = present.Failing };
+        }
     }
 
     /// <summary>Without receivers nothing is examined, so the incidents would stay open for ever.</summary>

@@ -89,6 +89,20 @@ public sealed class IncidentTests
     }
 
     [Fact]
+    public void Resumed_receiver_gets_the_waiting_alert_at_once()
+    {
+        _post.Down.Add("a");
+        _post.Pass(3600, Web);
+        _post.Down.Clear();
+
+        _post.Resume("a");
+        _post.Pass(Post.Step, Web);
+
+        Assert.Equal(["+deployment/web"], _post.Story);
+        Assert.Empty(_post.Stored.Failing);
+    }
+
+    [Fact]
     public void Many_troubles_of_one_namespace_leave_room_for_another()
     {
         _post.Pass(60, [.. Enumerable.Range(0, 150).Select(at => Trouble($"{at}")), Trouble("db", space: "bank")]);

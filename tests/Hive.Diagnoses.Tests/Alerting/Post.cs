@@ -59,6 +59,8 @@ internal sealed class Post
         }
     }
 
+    public void Resume(string receiver) => _outbox.Resume(receiver);
+
     public void ChangeLeader()
     {
         Stored = AlertJson.Read(JsonSerializer.SerializeToUtf8Bytes(Stored, AlertJson.Default.Ledger), AlertJson.Default.Ledger)!;
