@@ -41,6 +41,6 @@ public sealed class HistoryTests
         Assert.Equal(("nodes-follow-recovery", Severity.Failure), (vital.Rule, vital.Severity));
         Assert.Contains("restored at 2030-05-01T12:00:00Z", vital.Found, StringComparison.Ordinal);
         Assert.Contains("take no orders from them: n2", vital.Found, StringComparison.Ordinal);
-        Assert.Contains("`hive recover`", vital.Advice, StringComparison.Ordinal);
+        Assert.Contains("`hive recover --cluster FILE --name QUEEN`", vital.Advice, StringComparison.Ordinal);
     }
 }

@@ -5,7 +5,7 @@ namespace Hive.Diagnoses;
 /// <param name="Writer">The queen that stored it. Null if that is not known.</param>
 public sealed record RepositoryFacts(bool IsFolder, string LastBackup, string? Writer)
 {
-    public const string LossAdvice = "find out what has deleted them. `hive backup enable` accepts the repository as it is";
+    public const string LossAdvice = "find out what has deleted them. `hive backup enable REPOSITORY` accepts the repository as it is";
 
     /// <summary>The writer has the folder on one file system with data of the cluster.</summary>
     public bool SharesDisk { get; init; }
@@ -35,14 +35,15 @@ public sealed record RepositoryFacts(bool IsFolder, string LastBackup, string? W
         bool mayReturn = !IsFolder || SilentQueens > 0;
         return new Vital("backup-missing", mayReturn ? Severity.Warning : Severity.Failure, "are out of reach",
             $"no queen finds the backups{writer}: {problems}",
-            "start the machine that has them, or mount their disk. If they are lost, `hive backup enable` begins a new repository");
+            "start the machine that has them, or mount their disk. "
+                + "If they are lost, `hive backup enable REPOSITORY` begins a new repository");
     }
 
     private Vital? JudgeLoss() => Loss is null ? null : new Vital("backup-missing", Severity.Warning, "have vanished", Loss, LossAdvice);
 
     private Vital? JudgePlace()
     {
-        const string Advice = "mount a share there on all queens and run `hive backup enable` again, or use SFTP or S3";
+        const string Advice = "mount a share there on all queens and run `hive backup enable REPOSITORY` again, or use SFTP or S3";
         bool isOnOneMachine = IsFolder && Sights.Count > 1 && Sights.All(sight => sight is not null)
             && Sights.Count(sight => sight!.Problem is null) == 1;
         if (!SharesDisk && !isOnOneMachine) return null;

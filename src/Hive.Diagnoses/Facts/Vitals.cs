@@ -85,7 +85,8 @@ public static class Vitals
         {
             if (!areExpected) yield break;
             yield return new("no-backups", Severity.Warning, "are not set up",
-                "volumes and keys have none, and the snapshots lie only on the queens", "`hive backup enable` sends them to a repository");
+                "volumes and keys have none, and the snapshots lie only on the queens",
+                "`hive backup enable REPOSITORY` sends them to a repository");
             yield break;
         }
         yield return OfRepository(backups);
@@ -119,8 +120,9 @@ public static class Vitals
     public static Vital OfCertificate(string title, TimeSpan left, TimeSpan life)
     {
         const string Rule = "cluster-certificate";
-        const string Renew = "renew them with `hive certs`, and copy the files to the machines that use them. "
-            + "On a machine whose drone has joined by a token, stop the drone and run the line of a new `hive token create` instead";
+        const string Renew = "run `hive certs --cluster FILE` on the machine with ca.key, and copy the new .crt and .key files. "
+            + "A member takes them within 5 minutes, or at its restart. For a drone that has joined by a token, "
+            + "copy ca.key to a queen if none has it, stop the drone, and run the line of a new `hive token create` instead";
         return left <= TimeSpan.Zero
             ? new(Rule, Severity.Failure, "its certificate has expired", $"{title} expired {Words.Span(-left)} ago", Renew)
             : new(Rule, left < Soon && left < life / 6 ? Severity.Warning : null, "its certificate expires soon",
@@ -161,6 +163,8 @@ public static class Vitals
         }
         bool isOverdue = backups.Age > 2 * backups.Interval;
         if (isOverdue) found += $", although one is due every {HumanTime.Short(backups.Interval)}";
-        return new("backup-overdue", isOverdue ? Severity.Warning : null, "are overdue", found, "run `hive backup now`");
+        // A request for a backup waits for the running one.
+        string first = backups.Running is null ? "" : "if the running one hangs, remove the cause, and run `hive backup cancel`. Then ";
+        return new("backup-overdue", isOverdue ? Severity.Warning : null, "are overdue", found, $"{first}run `hive backup now`");
     }
 }

@@ -20,7 +20,7 @@ internal static class ManifestRule
                 PublicCause = "the cluster refuses to show it",
             }
             : new Finding("manifest-ignored", "the drone cannot take it as a static pod",
-                "Correct or remove the file. The folder is only for pods; use `hive apply` for other kinds.")
+                "Correct or remove the file. The folder is only for pods; use `hive apply -f FILE` for other kinds.")
             {
                 Evidence = [text],
             };

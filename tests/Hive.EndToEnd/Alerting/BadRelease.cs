@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Hive.EndToEnd.Troubles;
 using Hive.TestKit;
 using Xunit;
 

@@ -10,8 +10,14 @@ internal sealed class Hook : IAsyncDisposable
     private readonly ConcurrentQueue<string> _requests = [];
     private readonly MockServer _server;
 
-    public Hook(string status = "200 OK") =>
-        _server = MockServer.Tcp(async (socket, closing) => _requests.Enqueue(await MockHttp.AnswerAsync(socket, status, "", closing)));
+    public Hook(string status = "200 OK")
+    {
+        Status = status;
+        _server = MockServer.Tcp(async (socket, closing) => _requests.Enqueue(await MockHttp.AnswerAsync(socket, Status, "", closing)));
+    }
+
+    /// <summary>The status of the next answers.</summary>
+    public string Status { get; set; }
 
     /// <summary>Its path must not show anywhere in the cluster.</summary>
     public string Url => $"http://127.0.0.1:{_server.Port}/sesame";

@@ -70,7 +70,7 @@ public sealed partial class NetworkRemedyTests(ITestOutputHelper output)
         Assert.False(near.Connects(far.Address, SitePod.Port));
 
         string profile = Path.Combine(cluster.Folder, "client.json");
-        await Troubles.PrintedCommand.RunAsync(site.Place(1), profile, advice.Command("hive config set"));
+        await PrintedCommand.RunAsync(site.Place(1), profile, advice.Command("hive config set"));
 
         await cluster.UntilAsync(() => near.Reaches(far) && far.Reaches(near), "the pods reach each other");
         await advice.UntilEndedAsync(AskAsync);

@@ -231,7 +231,7 @@ public sealed class NodeRemedyTests : IAsyncLifetime
     private async Task ApplyAsync(string manifest) =>
         (await _cluster.KubectlOfAsync("kubectl", $"---\n{manifest}", "create", "-n", Space, "--validate=false", "-f", "-")).Must();
 
-    private Task TypeAsync(string line) => Troubles.PrintedCommand.RunAsync(_cluster, line);
+    private Task<ToolResult> TypeAsync(string line) => PrintedCommand.RunAsync(_cluster, line);
 
     private async Task ShellAsync(string script) => (await Tool.RunAsync("sh", ["-ec", $"cd {_cluster.Folder}; {script}"])).Must();
 

@@ -73,7 +73,7 @@ internal sealed class RemedyRack(Action<string> say) : IAsyncDisposable
     public Task TypeAsync(string line)
     {
         say(line);
-        return Troubles.PrintedCommand.RunAsync(Rack.Site.Place(Site.Client), Rack.Profile, line);
+        return PrintedCommand.RunAsync(Rack.Site.Place(Site.Client), Rack.Profile, line);
     }
 
     public Machine MachineOf(string? node) => Rack.Machines.Single(machine => machine.Node == node);

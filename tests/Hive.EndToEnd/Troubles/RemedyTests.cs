@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Hive.Client.Kubernetes;
 using Hive.TestKit;
 using Xunit;
 using static Hive.Client.Kubernetes.KubernetesClient;
@@ -6,7 +7,7 @@ using static Hive.Client.Kubernetes.KubernetesClient;
 namespace Hive.EndToEnd.Troubles;
 
 /// <summary>The commands that <c>hive why</c> prints as remedies are typed into a shell, and must mend.</summary>
-public sealed class RemedyTests : IAsyncLifetime
+public sealed partial class RemedyTests : IAsyncLifetime
 {
     private const string Program = "name: c, image: 'hive.io/host:1'";
     private const string Why = "/hive/v1/why", Apps = "/apis/apps/v1/namespaces/default", Batch = "/apis/batch/v1/namespaces/default";
@@ -36,7 +37,8 @@ public sealed class RemedyTests : IAsyncLifetime
 
         await Task.WhenAll(
             ReleasedVolumeAsync(), HostPortAsync(), ServiceVariableAsync(), AwaitedServiceAsync(), PausedRolloutAsync(), FinalizerAsync(),
-            CronJobAsync(), ServicesAsync(), IngressClassAsync(), OutgrownClaimAsync(), SecondStepsAsync(), HangingRunAsync());
+            CronJobAsync(), ServicesAsync(), IngressClassAsync(), OutgrownClaimAsync(), SecondStepsAsync(), HangingRunAsync(),
+            PushedImagesAsync(), StrayManifestAsync(), NewPolicyAsync());
     }
 
     [Fact]
@@ -203,6 +205,27 @@ public sealed class RemedyTests : IAsyncLifetime
         await UntilReadyAsync($"{kind}/{name}");
     }
 
+    /// <summary>The pod calls a plain address, so no rule can tell that the policy blocks it.</summary>
+    private async Task NewPolicyAsync()
+    {
+        const string OnlyDns = "spec: {podSelector: {matchLabels: {app: caller}}, policyTypes: [Egress], "
+            + "egress: [{ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]}]}";
+        await ApplyAsync(TroubleCatalog.App("called"));
+        await UntilReadyAsync("deployments/called");
+        ApiAnswer pods = await _cluster.Client.GetAsync($"{ClusterApi.Core}/pods?labelSelector=app%3Dcalled", default);
+        string call = $"busybox, nc, -w, '3', '{pods.Body!.Items().Single()["status"]!["podIP"]}', '8080', -e, /bin/true";
+        string probe = $"readinessProbe: {{exec: {{command: [{call}]}}, periodSeconds: 1, timeoutSeconds: 30}}";
+        await ApplyAsync(TroubleCatalog.App("caller", $"{Sleeper}, {probe}"));
+        await UntilReadyAsync("deployments/caller");
+        DateTimeOffset later = DateTimeOffset.UtcNow.AddSeconds(6);
+        await Poll.UntilAsync(() => DateTimeOffset.UtcNow > later, "a new object no longer counts as part of the same apply");
+        await ApplyAsync(TroubleCatalog.Object("networking.k8s.io/v1", "NetworkPolicy", "only-dns", OnlyDns));
+
+        await MendAsync("caller", "Correct networkpolicy/only-dns, or delete it");
+
+        await UntilReadyAsync("deployments/caller");
+    }
+
     private async Task ReleasedVolumeAsync()
     {
         const string Claim = """
@@ -282,13 +305,19 @@ public sealed class RemedyTests : IAsyncLifetime
     /// <param name="text">A part of the cause or of the remedy.</param>
     private async Task MendAsync(string name, string text)
     {
-        IEnumerable<JsonNode?> Own(JsonNode why) => why["diagnoses"]!.AsArray().Where(one => $"{one!["object"]!["name"]}" == name);
+        IEnumerable<JsonNode?> Own(JsonNode why) => DiagnosesOf(name, why);
         bool IsAwaited(JsonNode? one) => $"{one!["cause"]} {one["remedy"]}".Contains(text, StringComparison.Ordinal);
 
         JsonNode report = await _cluster.Client.UntilAsync(Why, why => Own(why).Any(IsAwaited), $"{name}: {text}", Patience, Rest);
         await TypeAsync($"{Own(report).First(IsAwaited)!["remedy"]}");
-        await _cluster.Client.UntilAsync(Why, why => !Own(why).Any(), $"{name} is mended", Patience, Rest);
+        await UntilHasNoTroubleAsync(name);
     }
+
+    private Task<JsonNode> UntilHasNoTroubleAsync(string name) =>
+        _cluster.Client.UntilAsync(Why, why => !DiagnosesOf(name, why).Any(), $"{name} is mended", Patience, Rest);
+
+    private static IEnumerable<JsonNode?> DiagnosesOf(string name, JsonNode why) =>
+        why["diagnoses"]!.AsArray().Where(one => $"{one!["object"]!["name"]}" == name);
 
     private async Task TypeRemedyAsync(string cause) => await TypeAsync($"{(await UntilToldAsync(cause))["remedy"]}");
 
@@ -300,7 +329,7 @@ public sealed class RemedyTests : IAsyncLifetime
         return Find(report)!;
     }
 
-    private Task TypeAsync(string advice) => PrintedCommand.RunAsync(_cluster, $"hive {advice.Split(": hive ", 2)[1]}");
+    private Task<ToolResult> TypeAsync(string advice) => PrintedCommand.RunAsync(_cluster, $"hive {advice.Split(": hive ", 2)[1]}");
 
     private Task<JsonNode> UntilReadyAsync(string workload) =>
         _cluster.Client.UntilAsync($"{Apps}/{workload}", one => (int?)one["status"]?["readyReplicas"] == 1, "its pod is ready");

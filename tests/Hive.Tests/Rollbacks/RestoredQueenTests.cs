@@ -32,6 +32,30 @@ public sealed class RestoredQueenTests
         Assert.DoesNotContain("went back", (await cluster.HiveAsync("status")).Output, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Printed_recovery_wins_back_a_drone_that_follows_an_earlier_recovery()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(queens: 1, drones: 1);
+        string snapshot = Directory.CreateDirectory(Path.Combine(cluster.Folder, "snapshot")).FullName;
+        string file = Path.Combine(cluster.Folder, "cluster.json");
+        await RestartQueenAsync(cluster, async () =>
+        {
+            await CopyQueenAsync(cluster.Folder, snapshot);
+            (await Tool.RunAsync(Tool.Hive, ["recover", "--cluster", file, "--name", "queen-1", "--yes"])).Must();
+        });
+        await RunAsync(cluster, "db");
+        await RestartQueenAsync(cluster, () => CopyQueenAsync(snapshot, cluster.Folder));
+        string remedy = await cluster.UntilAdvisedAsync("nodes-follow-recovery", "drone-1");
+        Assert.True(IsRunning(cluster, "db"));
+
+        string command = PrintedCommand.Find(remedy, "hive recover", ("FILE", file), ("QUEEN", "queen-1"));
+        await RestartQueenAsync(cluster, () => PrintedCommand.RunAsync(cluster, command));
+
+        await RunAsync(cluster, "probe");
+        await Poll.UntilAsync(() => !IsRunning(cluster, "db"), "the node runs only the pods of the API");
+        await cluster.UntilMendedAsync("nodes-follow-recovery");
+    }
+
     /// <summary>Starts a pod whose file exists while its program runs.</summary>
     private static async Task RunAsync(TestCluster cluster, string name)
     {
