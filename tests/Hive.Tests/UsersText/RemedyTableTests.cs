@@ -51,18 +51,17 @@ public sealed partial class RemedyTableTests
     }
 
     [Fact]
-    public void Each_row_names_a_test_that_exists_or_gives_a_reason()
+    public void Each_row_names_a_test_that_exists()
     {
         ILookup<string, string> files = Directory.EnumerateFiles(Tests, "*.cs", SearchOption.AllDirectories)
             .ToLookup(file => Path.GetFileName(file).Split('.')[0]);
 
         foreach (string[] row in Rows)
         {
-            Assert.True(row is [_, _, { Length: > 0 }, "mends" or "effect" or "not run", { Length: > 0 }], string.Join(" | ", row));
-            if (row[3] == "not run") continue;
-            string[] name = row[4].Split('.');
+            Assert.True(row is [_, _, { Length: > 0 }, { Length: > 0 }], string.Join(" | ", row));
+            string[] name = row[3].Split('.');
             bool exists = files[name[0]].Any(file => File.ReadAllText(file).Contains($"Task {name[1]}(", StringComparison.Ordinal));
-            Assert.True(exists, $"there is no test {row[4]}");
+            Assert.True(exists, $"there is no test {row[3]}");
         }
     }
 
