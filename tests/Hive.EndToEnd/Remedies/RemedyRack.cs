@@ -22,6 +22,9 @@ internal sealed class RemedyRack(Action<string> say) : IAsyncDisposable
         },
         say);
 
+    /// <summary>The machine whose queen kubectl calls. It must be on, because kubectl knows only one server.</summary>
+    public Machine Server { get => field ?? Rack.Machines[0]; set; }
+
     public static Task UntilAsync(Func<Task<string?>> findProblem) => Wait.UntilAsync(findProblem, CancellationToken.None);
 
     /// <summary>A pod that has a claim at <c>/data</c>.</summary>
@@ -61,10 +64,9 @@ internal sealed class RemedyRack(Action<string> say) : IAsyncDisposable
     public Task AddPodAsync(string name, string claim) =>
         CreateAsync($"{{apiVersion: v1, kind: Pod, metadata: {{name: {name}, labels: {{app: {name}}}}}, spec: {PodSpec(claim)}}}");
 
-    public async Task CreateAsync(string manifest) =>
-        (await Rack.KubectlAsync($"---\n{manifest}", "create", "-n", Space, "--validate=false", "-f", "-")).Must();
+    public Task CreateAsync(string manifest) => RunKubectlAsync($"---\n{manifest}", ["create", "--validate=false", "-f", "-"]);
 
-    public async Task KubectlAsync(params string[] words) => (await Rack.KubectlAsync(null, ["-n", Space, .. words])).Must();
+    public Task<string> KubectlAsync(params string[] words) => RunKubectlAsync(null, words);
 
     public Task<JsonNode?> AskAsync(string path) => Rack.View.GetAsync(path);
 
@@ -90,7 +92,7 @@ internal sealed class RemedyRack(Action<string> say) : IAsyncDisposable
             pod = pods.FirstOrDefault(one => one.App == app && one.IsReady)?.Name;
             return pod is null ? $"no pod of {app} is ready" : null;
         });
-        return (await Rack.KubectlAsync(null, "exec", "-n", Space, pod!, "--", "sh", "-ec", script)).Must().Output.Trim();
+        return await KubectlAsync("exec", pod!, "--", "sh", "-ec", script);
     }
 
     public Task WriteAsync(string word) => RunInAsync("writer", $"echo -n '{word} ' >>/data/notes; sync");
@@ -150,6 +152,12 @@ internal sealed class RemedyRack(Action<string> say) : IAsyncDisposable
             // The snapshot is older than the file, or has just been deleted.
             return false;
         }
+    }
+
+    private async Task<string> RunKubectlAsync(string? input, string[] words)
+    {
+        string server = $"https://{Site.Address(Server.Number)}:{Rack.ApiPort}";
+        return (await Rack.KubectlAsync(input, ["--server", server, "-n", Space, .. words])).Must().Output.Trim();
     }
 
     /// <summary>A node keeps its files a moment after the warning has named them.</summary>

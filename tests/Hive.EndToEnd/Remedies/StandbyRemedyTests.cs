@@ -33,6 +33,7 @@ public sealed class StandbyRemedyTests(ITestOutputHelper output) : IAsyncLifetim
         await _site.AddPodAsync("writer", RemedyRack.Claim);
         StandbyRecord before = await _site.WriteToBothAsync("saved");
         Machine primary = _site.MachineOf(before.Primary);
+        _site.Server = _site.ThirdOf(before);
         await StopTransfersAsync(before);
         await _site.WriteAsync("last");
 
@@ -59,6 +60,7 @@ public sealed class StandbyRemedyTests(ITestOutputHelper output) : IAsyncLifetim
         await _site.AddDeploymentAsync();
         StandbyRecord before = await _site.WriteToBothAsync("saved");
         Machine primary = _site.MachineOf(before.Primary), standby = _site.MachineOf(before.Standby);
+        _site.Server = _site.ThirdOf(before);
         MachineSnapshot snapshot = await primary.TakeSnapshotAsync();
         long taken = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
         await _site.WriteToBothAsync("later");
@@ -84,6 +86,7 @@ public sealed class StandbyRemedyTests(ITestOutputHelper output) : IAsyncLifetim
         await _site.AddDeploymentAsync();
         StandbyRecord before = await _site.WriteToBothAsync("saved");
         Machine third = _site.ThirdOf(before);
+        _site.Server = _site.MachineOf(before.Primary);
         Machine[] restored = [.. Rack.Machines.Where(machine => machine != third)];
         MachineSnapshot[] snapshots = await Task.WhenAll(restored.Select(machine => machine.TakeSnapshotAsync()));
         await _site.TypeAsync($"hive volume move {RemedyRack.Claim} -n {RemedyRack.Space} --to {third.Node}");
@@ -142,6 +145,7 @@ public sealed class StandbyRemedyTests(ITestOutputHelper output) : IAsyncLifetim
     {
         await _site.UntilRecordAsync(record => record.IsSettled && record.Branches[^1].Id != before.Branches[^1].Id);
         Machine primary = _site.MachineOf(before.Primary);
+        await RemedyRack.UntilAsync(() => Rack.View.VoterProblemAsync(_site.Server.Number));
 
         // Until the drone's next report, the API shows the pod of the former boot as ready.
         await RemedyRack.UntilAsync(async () =>
