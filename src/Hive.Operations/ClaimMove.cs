@@ -21,7 +21,7 @@ public sealed record ClaimMove(string Namespace, string Claim, string Node) : Wo
     public static OperationRefusal InTheWay(string folder, string node)
     {
         string remove = ShellCommand.Cite($"hive volume remove {folder} --node {node}");
-        string restore = ShellCommand.Cite($"hive volume restore {folder} --node {node} --as NAME");
+        string restore = ShellCommand.Cite($"hive volume restore {folder} --node {node} -n NAMESPACE --as NAME");
         return new OperationRefusal($"{node} has another folder {folder}; {remove} removes it, and {restore} gives it a claim");
     }
 
@@ -220,7 +220,7 @@ public sealed record ClaimMove(string Namespace, string Claim, string Node) : Wo
         if (original.Exists) return original;
         if (!LocalStorage.IsNew(bound.Volume))
         {
-            string restore = ShellCommand.Cite($"hive volume restore {bound.Folder} --as NAME");
+            string restore = ShellCommand.Cite($"hive volume restore {bound.Folder} -n {bound.Claim.Namespace} --as NAME");
             throw new OperationRefusal($"the folder {bound.Folder} is missing on {bound.Node}. "
                 + $"If `hive volume list` shows it on another node, {restore} gives it a claim");
         }

@@ -47,8 +47,8 @@ internal sealed class CopyPlanner
         {
             // The name in a claim that was not bound is only its user's wish, perhaps for the volume of another namespace.
             if ($"{saved.Json["status"]?["phase"]}" == "Pending") return keep.Stopped(CopyAction.Leave, "is a newer claim, and stays");
-            return keep.Stopped(CopyAction.Leave, "is a newer claim with other data, and stays; "
-                + $"{ShellCommand.Cite($"hive volume restore {saved.VolumeName} --as NAME")} brings the former data back");
+            string restore = ShellCommand.Cite($"hive volume restore {saved.VolumeName} -n {saved.Key.Namespace} --as NAME");
+            return keep.Stopped(CopyAction.Leave, $"is a newer claim with other data, and stays; {restore} brings the former data back");
         }
         if (CopyForms.IsUnfinished(saved, present)) return keep with { Action = CopyAction.Finish };
         if (CopyForms.Replacement(saved, present, choices.IsUndo) is not { } next) return keep;
