@@ -45,6 +45,10 @@ public sealed class OperationSimulationTests
     public void Offer_warns_if_the_other_claim_of_the_pod_has_become_local() =>
         Assert.Null(Run.Execute(new RunOptions(43000734) { Scenario = Scenario.Copies }).Broken);
 
+    [Fact]
+    public void Kept_files_may_expire_while_their_copy_begins() =>
+        Assert.Null(Run.Execute(new RunOptions(45001012) { Scenario = Scenario.Copies }).Broken);
+
     private static void RunSeeds(Scenario scenario, ulong count)
     {
         for (ulong seed = 1; seed <= count; seed++)
