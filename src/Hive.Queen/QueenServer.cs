@@ -473,6 +473,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         _leadership.Dispose();
         await _peers.DisposeAsync();
         await _snapshots.Running;
+        await _loop.StoringDismissal;
         _callers.Stop();
         await upkeep;
         _storage.Dispose();

@@ -11,6 +11,9 @@ internal sealed class HistoryLog(RaftNode raft, QueenOptions options)
     private ImmutableArray<RefusedPeer> _logged = [];
     private bool _hasEnded;
 
+    /// <summary>Ends when a dismissal is on the disk. A stop waits for it, so that nothing writes to the folder afterwards.</summary>
+    public Task Storing { get; private set; } = Task.CompletedTask;
+
     public void Look()
     {
         if (raft.Dismissal is { } dismissal) End(dismissal);
@@ -27,9 +30,12 @@ internal sealed class HistoryLog(RaftNode raft, QueenOptions options)
     {
         if (_hasEnded) return;
         _hasEnded = true;
+        var stored = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Storing = stored.Task;
         ThreadPool.QueueUserWorkItem(_ =>
         {
             Store(dismissal);
+            stored.SetResult();
             options.Removed(new QueenDismissedException(dismissal, options));
         });
     }

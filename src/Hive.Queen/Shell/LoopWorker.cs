@@ -73,6 +73,9 @@ internal sealed class LoopWorker(
 
     public LoopView View => Volatile.Read(ref _view);
 
+    /// <inheritdoc cref="HistoryLog.Storing"/>
+    public Task StoringDismissal => _histories.Storing;
+
     /// <summary>Adds an input for the loop's own thread. False if stopped.</summary>
     public bool Put(QueenInput input) => _inbox.Put(input);
 
