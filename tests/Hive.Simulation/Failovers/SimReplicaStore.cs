@@ -193,9 +193,9 @@ internal sealed class SimReplicaStore(string folder, SimDrone drone, SimReplicaH
     private void CopyOut(string name)
     {
         // The files may have expired since the step was planned. The real store does nothing then.
-        if (!_image.Kept.ContainsKey(name)) return;
+        if (!_image.Kept.TryGetValue(name, out SimKeptFiles? kept)) return;
         if (world.Plan.HasSmallDisks) throw new IOException("the disk lacks room for a copy of its files");
-        _image.Kept[name] = _image.Kept[name] with { IsInImage = false };
+        _image.Kept[name] = kept with { IsInImage = false };
     }
 
     private void RemoveImage()
