@@ -76,8 +76,10 @@ public sealed class SessionTests
         await cluster.KillAsync(0);
         cluster.OptionsOf = (_, options) => options with { AwaitsApi = true };
         await cluster.StartMemberAsync(0);
+        await cluster.MustPutAsync(0, "ready", "yes");
         LeaseId session = new(7), timer = new(8);
-        await cluster[0].ProposeAsync(new SessionOpenCommand(session, 2, new PutOperation("key"u8.ToArray(), default, session)), default);
+        var open = new SessionOpenCommand(session, 2, new PutOperation("key"u8.ToArray(), default, session));
+        Assert.Equal(QueenCode.Ok, (await cluster[0].ProposeAsync(open, default)).Code);
         Assert.Equal((QueenCode.Ok, 2L), await cluster[0].RenewSessionAsync(session, default));
 
         await cluster[0].ProposeAsync(new LeaseGrantCommand(timer, 3), default);
