@@ -82,6 +82,15 @@ public sealed class PrimaryPlannerTests
     }
 
     [Fact]
+    public void Volume_whose_partner_was_deleted_during_the_outage_waits_for_a_user()
+    {
+        StandbyRecord next = Plan(Volume(Data, null, Copy(3)))[0];
+
+        Assert.Equal(("a", "b"), (next.Primary, next.Problem!.Offer));
+        Assert.Contains("different moments", next.Problem.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Offer_prefers_the_later_of_two_snapshots_of_one_second()
     {
         SnapshotId later = At(3) with { UnixSeconds = At(2).UnixSeconds };

@@ -59,6 +59,7 @@ internal static class FailoverRules
         if (!group.Volumes.All(volume => volume.Record.HasCopy && volume.IsCopySeen)) return $"{standby} shows no current copy";
         if (IsDamaged(group, standby)) return $"{standby} has found damaged blocks";
         if (!HasCurrentMoment(group, standby)) return $"{standby} has no current copy of all claims of its pods from one moment";
+        if (PartnerRules.LacksPartner(group)) return "another claim of its pods was deleted or has left, and would not go back with it";
         if (!group.Takes(standby)) return $"{standby} does not take its pods";
         if (FindLackOfAll(group, standby) is { } lack) return $"its pods would start on no other node ({standby}: {lack})";
         bool isAllowed = group.Volumes.All(volume => IsLossAllowed(volume.Record, group) && !MayHaveGoneBack(volume, standby));
@@ -98,7 +99,8 @@ internal static class FailoverRules
         const string Mixture = "of different moments, which can damage a database";
         if (group.MomentOn(node) is null) return $". The claims of its pods are {Mixture}";
 
-        bool leavesClaimsAhead = group.HasOtherClaims && node != group.PrimaryNode.Name;
+        bool hasOtherClaims = group.HasOtherClaims || PartnerRules.LacksPartner(group);
+        bool leavesClaimsAhead = hasOtherClaims && node != group.PrimaryNode.Name;
         return leavesClaimsAhead ? $". Other claims of its pods do not go back, so they will be {Mixture}" : "";
     }
 

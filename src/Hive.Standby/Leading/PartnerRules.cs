@@ -18,6 +18,13 @@ internal static class PartnerRules
         return group.Volumes.All(volume => names.Except(volume.Record.Partners).SequenceEqual([volume.Name]));
     }
 
+    /// <summary>True if a record names a partner that is not in the group, as after a deletion. That partner may come back.</summary>
+    public static bool LacksPartner(VolumeGroup group)
+    {
+        IEnumerable<string> partners = group.Volumes.SelectMany(volume => volume.Record.Partners);
+        return partners.Except(group.Volumes.Select(volume => volume.Name)).Any();
+    }
+
     private static StandbyRecord? Update(VolumeStanding volume)
     {
         StandbyRecord record = volume.Record;

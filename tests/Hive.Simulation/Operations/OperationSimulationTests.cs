@@ -49,6 +49,14 @@ public sealed class OperationSimulationTests
     public void Kept_files_may_expire_while_their_copy_begins() =>
         Assert.Null(Run.Execute(new RunOptions(45001012) { Scenario = Scenario.Copies }).Broken);
 
+    [Fact]
+    public void Volume_does_not_fail_over_between_the_deletions_of_two_claims() =>
+        Assert.Null(Run.Execute(new RunOptions(46001514) { Scenario = Scenario.Copies }).Broken);
+
+    [Fact]
+    public void Claim_that_becomes_local_before_its_first_pod_serves_its_empty_folder() =>
+        Assert.Null(Run.Execute(new RunOptions(46002093) { Scenario = Scenario.Copies }).Broken);
+
     private static void RunSeeds(Scenario scenario, ulong count)
     {
         for (ulong seed = 1; seed <= count; seed++)
