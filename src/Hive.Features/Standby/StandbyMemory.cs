@@ -62,13 +62,16 @@ internal sealed class StandbyMemory(ObjectStorage storage, ReplicaSurvey survey,
         bool hasWaitingPod = pods.Any(pod => pod.Spec.NodeName.Length == 0);
         Dictionary<string, string> lacks = FindLacks(cluster, volumes[0].Folder, pods, isUrgent: hasWaitingPod || IsFenced(primary));
         bool isRestored = volumes.Any(one => VolumeRecovery.Of(one.Volume) is not null || VolumeMove.TargetOf(one.Volume) is not null);
+        string? meetingNode = VolumeUsers.FindMeetingNode(volumes, cluster.Volumes);
+
+        bool Suits(Node node) => cluster.Placement.Suits(node, pods) && (meetingNode ?? node.Name) == node.Name;
 
         NodeStanding StandingOf(string name) => !cluster.Nodes.TryGetValue(name, out Node? node) ? new(name) : new(name)
         {
             MayWrite = cluster.HasSession(name) || NodeAbsence.HonouredUntil(node) is not null,
             IsShuttingDown = NodeShutdown.IsShownBy(node),
             IsCordoned = node.Spec.Unschedulable,
-            Suits = cluster.Placement.Suits(node, pods),
+            Suits = Suits(node),
             IsOpen = cluster.Placement.IsOpen(node, pods),
             Lack = lacks.GetValueOrDefault(name),
             FreeBytes = survey.AnswerOf(name)?.FreeBytes ?? 0,

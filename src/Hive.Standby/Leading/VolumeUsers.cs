@@ -19,6 +19,20 @@ public static class VolumeUsers
         return [.. related.Select(one => one.Folder).Where(folder => folder != volume.Folder).Order(StringComparer.Ordinal)];
     }
 
+    /// <summary>
+    /// Finds the node to which a group must go because all its pods wait, and need a volume there. Returns
+    /// null if there is none. The volume with the first name stays, so that two groups never change places.
+    /// </summary>
+    public static string? FindMeetingNode(UsedVolume[] group, IEnumerable<UsedVolume> all)
+    {
+        Pod[] pods = [.. group.SelectMany(volume => volume.Pods)];
+        if (pods.Length == 0 || !pods.All(IsWaiting)) return null;
+
+        IEnumerable<UsedVolume> needed = all.Where(volume => pods.All(pod => Uses(pod, volume)));
+        UsedVolume first = needed.Concat(group).MinBy(volume => volume.Folder, StringComparer.Ordinal)!;
+        return first.Record.Primary == group[0].Record.Primary ? null : first.Record.Primary;
+    }
+
     /// <summary>Says why Hive cannot replace a pod by one on another node. Returns null if it can.</summary>
     public static string? FindObstacle(Pod pod)
     {
@@ -62,11 +76,14 @@ public static class VolumeUsers
         return ArePartners(one, other) && !areUsedApart;
     }
 
+    private static bool IsWaiting(Pod pod) => pod.Spec.NodeName.Length == 0;
+
+    private static bool Uses(Pod pod, UsedVolume volume) => volume.Pods.Any(user => user.Metadata.Uid == pod.Metadata.Uid);
+
     private static bool IsLasting(Pod pod) => OwnerFacts.ControllerOf(pod) is { Kind: not "Job" };
 
     private static bool ArePartners(UsedVolume one, UsedVolume other) =>
         one.Record.Partners.Contains(other.Folder) || other.Record.Partners.Contains(one.Folder);
 
-    private static bool SharePod(UsedVolume one, UsedVolume other) =>
-        one.Pods.Any(pod => other.Pods.Any(user => user.Metadata.Uid == pod.Metadata.Uid));
+    private static bool SharePod(UsedVolume one, UsedVolume other) => one.Pods.Any(pod => Uses(pod, other));
 }

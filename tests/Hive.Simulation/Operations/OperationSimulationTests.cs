@@ -57,6 +57,10 @@ public sealed class OperationSimulationTests
     public void Claim_that_becomes_local_before_its_first_pod_serves_its_empty_folder() =>
         Assert.Null(Run.Execute(new RunOptions(46002093) { Scenario = Scenario.Copies }).Broken);
 
+    [Fact]
+    public void Claims_of_a_waiting_pod_meet_on_one_node() =>
+        Assert.Null(Run.Execute(new RunOptions(48001862) { Scenario = Scenario.Copies }).Broken);
+
     private static void RunSeeds(Scenario scenario, ulong count)
     {
         for (ulong seed = 1; seed <= count; seed++)
