@@ -121,9 +121,9 @@ internal sealed class SimReplicaStore(string folder, SimDrone drone, SimReplicaH
     public async Task SendAsync(SnapshotId snapshot, SnapshotId? parent, Stream target, CancellationToken cancellation)
     {
         if (IsLinked) world.Replicas!.Uses(drone, folder, LinkedWrites);
-        if (parent is null && _image.Snapshots[snapshot].IsDamaged) throw new IOException(UnreadableBlock);
+        if (parent is null && Read(snapshot).IsDamaged) throw new IOException(UnreadableBlock);
         ((SimTransfer)target).Parent = parent;
-        await target.WriteAsync(_image.Snapshots[snapshot].Writes.ToByteArray(), cancellation);
+        await target.WriteAsync(Read(snapshot).Writes.ToByteArray(), cancellation);
     }
 
     public async Task ReceiveAsync(SnapshotId snapshot, long? label, Stream source, CancellationToken cancellation)
@@ -147,7 +147,7 @@ internal sealed class SimReplicaStore(string folder, SimDrone drone, SimReplicaH
 
     public async Task<bool> IsSoundAsync(SnapshotId snapshot, CancellationToken cancellation)
     {
-        bool isDamaged = _image.Snapshots[snapshot].IsDamaged;
+        bool isDamaged = Read(snapshot).IsDamaged;
         await host.WaitAsync(world.Plan.WholeCopyTakes / 10, cancellation);
         return !isDamaged;
     }
@@ -180,6 +180,10 @@ internal sealed class SimReplicaStore(string folder, SimDrone drone, SimReplicaH
         _image.Kept.Remove(name);
         return Task.CompletedTask;
     }
+
+    /// <summary>Fails as btrfs does if a round has dropped the snapshot.</summary>
+    private SimSnapshot Read(SnapshotId snapshot) =>
+        _image.Snapshots.GetValueOrDefault(snapshot) ?? throw new IOException("No such file or directory");
 
     private void Keep(SnapshotId snapshot, string name)
     {

@@ -61,6 +61,10 @@ public sealed class OperationSimulationTests
     public void Claims_of_a_waiting_pod_meet_on_one_node() =>
         Assert.Null(Run.Execute(new RunOptions(48001862) { Scenario = Scenario.Copies }).Broken);
 
+    [Fact]
+    public void Check_of_a_snapshot_that_is_gone_does_not_end_the_drone() =>
+        Assert.Null(Run.Execute(new RunOptions(49002600) { Scenario = Scenario.Copies }).Broken);
+
     private static void RunSeeds(Scenario scenario, ulong count)
     {
         for (ulong seed = 1; seed <= count; seed++)
