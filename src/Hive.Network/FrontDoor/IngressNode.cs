@@ -59,6 +59,9 @@ internal sealed class IngressNode : IAsyncDisposable
 
     public bool IsListening => !_proxy.Open.IsEmpty;
 
+    /// <inheritdoc cref="IngressProxy.HasConnections"/>
+    public bool HasConnections => _proxy.HasConnections;
+
     /// <inheritdoc cref="IngressProxy.ShedConnections"/>
     public void ShedConnections() => _proxy.ShedConnections();
 

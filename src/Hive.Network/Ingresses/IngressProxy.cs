@@ -38,6 +38,8 @@ internal sealed class IngressProxy : IAsyncDisposable
     /// <summary>Connections from before this tick count end after their next answer. Zero if none was shed.</summary>
     private long _shedBefore;
 
+    private int _connections;
+
     /// <summary>Servers by port. Replaced as a whole, because requests read it concurrently.</summary>
     private ImmutableSortedDictionary<int, WebApplication> _open = ImmutableSortedDictionary<int, WebApplication>.Empty;
 
@@ -59,6 +61,9 @@ internal sealed class IngressProxy : IAsyncDisposable
 
     /// <summary>The ports that are currently open.</summary>
     public ImmutableArray<int> Open => [.. _open.Keys];
+
+    /// <summary>True while a client is connected, also between its requests.</summary>
+    public bool HasConnections => Volatile.Read(ref _connections) > 0;
 
     /// <summary>Why each port could not be opened at its last failed attempt.</summary>
     public Dictionary<int, string> Refusals { get; } = [];
@@ -117,6 +122,19 @@ internal sealed class IngressProxy : IAsyncDisposable
         _open = _open.Clear();
     }
 
+    private async Task AdmitAsync(ConnectionContext connection, ConnectionDelegate next)
+    {
+        Interlocked.Increment(ref _connections);
+        try
+        {
+            await _sockets.TryAdmitAsync(1, () => next(connection));
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _connections);
+        }
+    }
+
     private WebApplication Build(int port, bool isTls)
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
@@ -131,7 +149,7 @@ internal sealed class IngressProxy : IAsyncDisposable
             kestrel.Listen(_address, port, listen =>
             {
                 listen.Protocols = isTls ? HttpProtocols.Http1AndHttp2 : HttpProtocols.Http1;
-                listen.Use(next => connection => _sockets.TryAdmitAsync(1, () => next(connection)));
+                listen.Use(next => connection => AdmitAsync(connection, next));
                 if (isTls)
                 {
                     listen.Use(next => LoopConnection.NoteHandshake(next, begins: true));

@@ -21,7 +21,10 @@ internal sealed class AddressKeeper(NetworkView view, SegmentProbe probe, NodeNa
 
     public static readonly TimeSpan Round = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>A stopping drone waits this long for the leader to move its addresses, and then as long for a node to step in.</summary>
+    /// <summary>
+    /// A stopping drone waits at most this long for each of three things: the leader moves its addresses,
+    /// a node steps in, and its clients leave.
+    /// </summary>
     public static readonly TimeSpan HandOverPatience = TimeSpan.FromSeconds(4);
 
     private static readonly TimeSpan IdleRound = TimeSpan.FromSeconds(2), StopPoll = TimeSpan.FromMilliseconds(50);
@@ -70,14 +73,16 @@ internal sealed class AddressKeeper(NetworkView view, SegmentProbe probe, NodeNa
     }
 
     /// <summary>Lets other nodes take the addresses before an orderly stop. The proxy serves meanwhile.</summary>
-    public async Task HandOverAsync()
+    public async Task HandOverAsync(IngressNode ingress)
     {
         if (!_isNeeded) return;
         _isStopping = true;
         view.NoteChange();
-        await WaitForOthersAsync();
+        await WaitWhileAsync(() => _isNeeded);
         _hasLetGo = true;
-        await WaitForOthersAsync();
+        await WaitWhileAsync(() => _isNeeded);
+        // A client that connected just before the move has not sent its request yet.
+        await WaitWhileAsync(() => ingress.HasConnections);
     }
 
     public void Dispose() => _announcer.Dispose();
@@ -106,10 +111,10 @@ internal sealed class AddressKeeper(NetworkView view, SegmentProbe probe, NodeNa
         if (!_foundFree.SequenceEqual(before)) view.NoteChange();
     }
 
-    private async Task WaitForOthersAsync()
+    private async Task WaitWhileAsync(Func<bool> condition)
     {
         long began = options.Clock.GetTimestamp();
-        while (_isNeeded && options.Clock.GetElapsedTime(began) < HandOverPatience) await Task.Delay(StopPoll, options.Clock);
+        while (condition() && options.Clock.GetElapsedTime(began) < HandOverPatience) await Task.Delay(StopPoll, options.Clock);
     }
 
     private async Task KeepAsync(IngressNode ingress, SessionView session, LoopRun run)

@@ -137,7 +137,7 @@ public sealed class NodeNetwork : IAsyncDisposable
     public string? KnownAddress() => _view.OwnNode is { } own ? NodeDispute.HolderOf(own) : null;
 
     /// <inheritdoc cref="AddressKeeper.HandOverAsync"/>
-    public Task HandOverAsync() => _address?.HandOverAsync() ?? Task.CompletedTask;
+    public Task HandOverAsync() => _address?.HandOverAsync(_ingress) ?? Task.CompletedTask;
 
     /// <summary>Checks what this machine supports, and starts.</summary>
     public static async Task<NodeNetwork> StartAsync(KubernetesClient client, NodeNetworkOptions options, CancellationToken cancellation)

@@ -22,6 +22,9 @@ internal sealed record Entrance(string Name, string Place, string Address, int P
     /// <summary>The visitor for whom a trusted proxy calls.</summary>
     public string? Visitor { get; init; }
 
+    /// <summary>Runs on the caller's thread between the handshake and the request.</summary>
+    public Action? BeforeRequest { get; init; }
+
     /// <summary>The last answer in full, or the error.</summary>
     public string LastAnswer { get; private set; } = "";
 
@@ -43,6 +46,7 @@ internal sealed record Entrance(string Name, string Place, string Address, int P
         using var client = new TcpClient(new IPEndPoint(IPAddress.Parse(Source ?? "0.0.0.0"), 0));
         client.ReceiveTimeout = (int)(2 * Silence).TotalMilliseconds;
         if (!Inside.Connects(client, IPAddress.Parse(Address), Port, Silence)) return NoAnswer;
+        BeforeRequest?.Invoke();
         string forwarded = Visitor is null ? "" : $"X-Forwarded-For: {Visitor}\r\n";
         NetworkStream stream = client.GetStream();
         stream.Write(Encoding.ASCII.GetBytes($"GET / HTTP/1.0\r\nHost: {host}\r\n{forwarded}\r\n"));

@@ -30,6 +30,8 @@ public sealed class ObservedAddressTests : HomeCluster
     {
         await Site.RunAsync(1, "sysctl -w net.ipv4.conf.all.arp_ignore=1");
         await Site.RunAsync(2, "sysctl -w net.ipv4.conf.all.arp_ignore=2");
+        // A router asks from its own address. With the value 2, a machine ignores questions from the stranger's address.
+        await Site.RunAsync(Site.Client, "sysctl -w net.ipv4.conf.all.arp_announce=2");
         await SetAsync("ingressAddress", Shared);
         await Cluster.KubectlAsync("cordon", SiteCluster.Drone(2));
         await Cluster.UntilAsync(() => HoldersOf(Shared) is [1], "machine 1 holds the address");
@@ -43,6 +45,11 @@ public sealed class ObservedAddressTests : HomeCluster
         Assert.Equal(3, renewals.Split('\n').Count(line => line.Contains($"{Shared}/24", StringComparison.Ordinal)));
         Assert.DoesNotContain(": lo ", renewals, StringComparison.Ordinal);
 
+        var hasConnected = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Entrance slowVisitor = FromInternet(Shared) with { BeforeRequest = () => HesitateUntilAfterMove(hasConnected) };
+        Task<string> slowAnswer = slowVisitor.AskAsync(Open);
+        await hasConnected.Task.WaitAsync(Poll.Limit);
+
         Task<bool> stop = Cluster.TerminateAsync(SiteCluster.Drone(1));
         Entrance visitor = FromInternet(Shared);
         while (!stop.IsCompleted)
@@ -50,8 +57,17 @@ public sealed class ObservedAddressTests : HomeCluster
             Assert.True(await visitor.AskAsync(Open) == "web", $"{DateTime.UtcNow:O} {visitor.LastAnswer}\n{Cluster.Log}");
         }
         Assert.True(await stop);
+        Assert.True(await slowAnswer == "web", $"{slowVisitor.LastAnswer}\n{Cluster.Log}");
         await Site.RunAsync(Site.Client, "ip neighbour flush all");
         Assert.Equal("web", await FromInternet(Shared).AskAsync(Open));
         Assert.Equal([2], HoldersOf(Shared));
+    }
+
+    /// <summary>Plays a distant caller, whose request arrives half a second after the holder has dropped the address.</summary>
+    private void HesitateUntilAfterMove(TaskCompletionSource hasConnected)
+    {
+        hasConnected.SetResult();
+        SpinWait.SpinUntil(() => Cluster.Log.Contains($"no longer answers for {Shared}", StringComparison.Ordinal), Poll.Limit);
+        Thread.Sleep(TimeSpan.FromMilliseconds(500));
     }
 }
