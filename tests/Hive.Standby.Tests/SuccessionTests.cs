@@ -51,6 +51,20 @@ public sealed class SuccessionTests
     }
 
     [Fact]
+    public void Standby_that_ends_its_reboot_gets_a_minute_to_take_transfers_again()
+    {
+        _nodes["b"] = Open("b") with { IsShuttingDown = true, IsOpen = false };
+        Pass(seconds: 180);
+
+        _nodes["b"] = Open("b") with { IsOpen = false };
+        Pass(StandbyLimits.ReplaceAfterSeconds - 5);
+        Assert.Null(_record.Candidate);
+
+        Pass(seconds: 10);
+        Assert.Equal("c", _record.Candidate);
+    }
+
+    [Fact]
     public void Drain_of_the_primary_does_not_wait_for_a_drained_standby()
     {
         foreach (string node in (string[])["a", "b"]) _nodes[node] = Open(node) with { IsCordoned = true, IsOpen = false };

@@ -24,6 +24,9 @@ public sealed class LagWatch
     /// <summary>When the standby last answered, took transfers, and could take the pods.</summary>
     internal long WellAt { get; private set; }
 
+    /// <summary>When the standby was last cordoned or shut down. Null if that was not seen.</summary>
+    internal long? InMaintenanceAt { get; private set; }
+
     /// <summary>When the standby last had room for the pods.</summary>
     internal long RoomAt { get; private set; }
 
@@ -48,6 +51,7 @@ public sealed class LagWatch
         if (IsWell(record.Standby, volume.LastPrimaryReport?.TransferProblem)) WellAt = group.Now;
         if (IsWell(record.Candidate, volume.LastPrimaryReport?.CandidateProblem)) CandidateWellAt = group.Now;
         if (record.Standby is null || group.NodeOf(record.Standby).Lack is null) RoomAt = group.Now;
+        if (record.Standby is not null && group.NodeOf(record.Standby).IsInMaintenance) InMaintenanceAt = group.Now;
     }
 
     private void RestartForNewRoles(StandbyRecord record, long now)
@@ -62,6 +66,7 @@ public sealed class LagWatch
         bool inheritsCopy = isSameEpoch && record.HasCopy;
         if (!inheritsCopy) CountedFrom = ProtectedAt = record.LateSince ?? now;
         WellAt = HeardAt = RoomAt = now;
+        InMaintenanceAt = null;
     }
 
     /// <summary>

@@ -51,11 +51,14 @@ internal static class StandbyChoice
     /// <summary>Returns the seconds for which a standby may be unfit before another node gets a whole copy.</summary>
     private static int PatienceWith(string standby, VolumeGroup group)
     {
-        bool isInMaintenance = group.NodeOf(standby) is { IsCordoned: true } or { IsShuttingDown: true };
-        if (!isInMaintenance || group.Volumes[0].Mutant == StandbyMutant.RebootIsNotAwaited) return StandbyLimits.ReplaceAfterSeconds;
+        if (group.Volumes[0].Mutant == StandbyMutant.RebootIsNotAwaited) return StandbyLimits.ReplaceAfterSeconds;
 
         // A drain of the primary waits for a node that takes the pods.
-        return group.PrimaryNode.IsCordoned ? 0 : StandbyLimits.MaintenanceSeconds;
+        if (group.NodeOf(standby).IsInMaintenance) return group.PrimaryNode.IsCordoned ? 0 : StandbyLimits.MaintenanceSeconds;
+
+        // A node is ready a moment before it loses its taints and takes transfers again.
+        bool hasJustReturned = group.Volumes.Any(volume => group.Now - volume.Watch.InMaintenanceAt <= StandbyLimits.ReplaceAfterSeconds);
+        return hasJustReturned ? StandbyLimits.MaintenanceSeconds : StandbyLimits.ReplaceAfterSeconds;
     }
 
     private static bool IsStandbyCurrent(VolumeStanding volume) => volume.Record is { HasCopy: true, LateSince: null } && volume.IsCopySeen;

@@ -14,6 +14,8 @@ public sealed record NodeStanding(string Name)
 
     public bool IsCordoned { get; init; }
 
+    public bool IsInMaintenance => IsCordoned || IsShuttingDown;
+
     /// <summary>True if it can hold such volumes, and the selectors of the group's pods allow it.</summary>
     public bool Suits { get; init; }
 

@@ -65,6 +65,10 @@ public sealed class OperationSimulationTests
     public void Check_of_a_snapshot_that_is_gone_does_not_end_the_drone() =>
         Assert.Null(Run.Execute(new RunOptions(49002600) { Scenario = Scenario.Copies }).Broken);
 
+    [Fact]
+    public void Standby_that_returns_from_a_reboot_is_not_replaced_before_it_takes_transfers() =>
+        Assert.Null(Run.Execute(new RunOptions(50000379) { Scenario = Scenario.Copies }).Broken);
+
     private static void RunSeeds(Scenario scenario, ulong count)
     {
         for (ulong seed = 1; seed <= count; seed++)
