@@ -155,7 +155,8 @@ public sealed class MachineTests
     [Theory]
     [InlineData("Error", true)]
     [InlineData(NodeLoss.ExitReason, false)]
-    public void Container_that_runs_again_after_a_second_power_cut_has_not_crashed(string reason, bool hasCrashed)
+    [InlineData(Fencing.ExitReason, false)]
+    public void Container_that_runs_again_after_a_second_outage_has_not_crashed(string reason, bool hasCrashed)
     {
         Node(Ready);
         var start = Time.From(_world.Now.AddMinutes(-3));
@@ -165,7 +166,7 @@ public sealed class MachineTests
             + "state: {running: {startedAt: " + _world.Stamp + "}}, lastState: {terminated: " + end + "}}]}}");
         _world.Pass(2);
 
-        Assert.Equal(hasCrashed, Why(ClusterFacts.None).Any(diagnosis => diagnosis.Rule == "crash"));
+        Assert.Equal(hasCrashed, Why(ClusterFacts.None).Any(diagnosis => diagnosis.Rule is "crash" or "fenced"));
     }
 
     [Theory]
