@@ -22,10 +22,10 @@ public sealed class RaceRuleTests
     [Fact]
     public void No_test_sleeps() => MustNotUse(
         @"Task\.Delay\((?!Timeout\.Infinite)|Thread\.Sleep\(", "Wait for the state itself, with Poll.UntilAsync.",
-        // A slow disk, a slow write, or the length of a fault.
+        // A slow disk, a slow write, a slow caller, or the length of a fault.
         "Hive.Api.Tests/Hosting/LocalQueen.cs", "Hive.Queen.Tests/SlowDiskTests.cs", "Hive.EndToEnd/Outages/Suite/Rounds.cs",
         "Hive.EndToEnd/Outages/Suite/Scene.cs", "Hive.EndToEnd/Failovers/SecondFaults/FaultPair.cs",
-        "Hive.EndToEnd/Failovers/SecondFaults/RollingReboot.cs",
+        "Hive.EndToEnd/Failovers/SecondFaults/RollingReboot.cs", "Hive.EndToEnd/Entrances/ObservedAddressTests.cs",
         // Their clock is simulated.
         "Hive.Simulation/Pods/Drones/SimLink.cs", "Hive.Simulation/Pods/Drones/SimMachine.cs",
         "Hive.Simulation/Failovers/SimReplicaHost.cs",
