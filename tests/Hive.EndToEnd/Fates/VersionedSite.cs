@@ -41,11 +41,15 @@ internal sealed class VersionedSite(Rack rack) : IDisposable
         await UntilServedAsync();
     }
 
-    /// <summary>Pushes the image that was built last.</summary>
+    /// <summary>
+    /// Pushes the image that was built last. The command names the node, because after a boot the node
+    /// is not ready between the end of its old session and the next one.
+    /// </summary>
     public async Task PushAsync()
     {
         await Wait.UntilAsync(FindNodeProblemAsync, CancellationToken.None);
-        await Wait.UntilAsync(TryPushAsync, CancellationToken.None);
+        string archive = Path.Combine(CreateFolder("image"), "image.tar");
+        (await rack.HiveAsync(["image", "push", archive, "--node", "drone-1"], Tool.Timeout)).Must();
     }
 
     /// <summary>Waits until the status of the present pod has these words.</summary>
@@ -92,15 +96,6 @@ internal sealed class VersionedSite(Rack rack) : IDisposable
         {apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: site}, spec: {rules: [{http: {paths: [
           {path: /, pathType: Prefix, backend: {service: {name: site-{{release}}, port: {number: 80} } } }]} }]} }
         """;
-
-    /// <summary>After a boot, the node is not ready between the end of its old session and the next one.</summary>
-    private async Task<string?> TryPushAsync()
-    {
-        ToolResult pushed = await rack.HiveAsync(["image", "push", Path.Combine(CreateFolder("image"), "image.tar")], Tool.Timeout);
-        if (pushed.Error.Contains("no node is Ready", StringComparison.Ordinal)) return pushed.Error;
-        pushed.Must();
-        return null;
-    }
 
     private async Task<string?> FindNodeProblemAsync() =>
         await rack.View.GetAsync(1, "/hive/v1/nodes/drone-1/volumes") is null ? "the drone does not answer its queen" : null;
