@@ -118,6 +118,14 @@ public sealed class PrimaryPlannerTests
     }
 
     [Fact]
+    public void Late_standby_waits_for_consent_if_the_clock_has_gone_back()
+    {
+        StandbyRecord late = Well with { LateSince = Now - 30, LateSinceUnixSeconds = Now + 7200 };
+
+        Assert.Equal("a", Plan(Volume(late, null, Copy(1)))[0].Primary);
+    }
+
+    [Fact]
     public void New_partner_needs_a_new_copy() =>
         Assert.False(Plan(Volume(Well, Serving(1), Copy(1)) with { WantedPartners = ["log"] })[0].HasCopy);
 

@@ -82,7 +82,9 @@ internal sealed class StandbyMemory(ObjectStorage storage, ReplicaSurvey survey,
 
         NodeStanding[] nodes = [.. cluster.Nodes.Keys.Union([primary]).Select(name => StandingOf(name) with { IsFenced = IsFenced(name) })];
         long now = time.Log.Ticks / TimeSpan.TicksPerSecond;
-        long unixSeconds = NodeObservations.TimeOf(cluster.At).UnixSeconds;
+
+        // The store's wall time is of no use here, because it stands still after a leader's clock was ahead.
+        long unixSeconds = new DateTimeOffset(time.Wall.ToDateTime()).ToUnixTimeSeconds();
         return new VolumeGroup([.. volumes.Select(volume => Describe(volume, volumes))], nodes, now, unixSeconds)
         {
             Obstacle = isRestored ? "a command is replacing its data" : pods.Select(FindObstacle).OfType<string>().FirstOrDefault(),

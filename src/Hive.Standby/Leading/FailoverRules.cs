@@ -160,8 +160,8 @@ internal static class FailoverRules
     {
         if (record.LateSince is not { } since) return record.MaxLossSeconds > 0;
 
-        // The pods may have gone on writing while the log time stood still.
-        long byClock = group.UnixSeconds - record.LateSinceUnixSeconds ?? 0;
+        // The pods may have gone on writing while the log time stood still. A clock that went back hides that time.
+        long byClock = Math.Abs(group.UnixSeconds - record.LateSinceUnixSeconds ?? 0);
         return record.MaxLossSeconds > 0 && Math.Max(group.Now - since, byClock) <= record.MaxLossSeconds;
     }
 }

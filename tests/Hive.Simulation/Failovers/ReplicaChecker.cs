@@ -193,6 +193,7 @@ internal sealed class ReplicaChecker
             if (StandbyStorage.RecordOf(before.Value) is not { } old || StandbyStorage.RecordOf(after.Value) is not { } next) continue;
             RecordWrites++;
             if (_world.Trace.Prints) _world.Note($"record of {after.Value.Name}: {StandbyJson.Write(next)}");
+            CheckStartOfLag(next);
             if (_isRestoringQueens || HasCopyTakenOver) continue;
 
             string folder = LocalStorage.FolderOf(after.Value)!;
@@ -203,6 +204,14 @@ internal sealed class ReplicaChecker
             if (!next.IsUnconfirmed && next.LastFork is { } fork && fork != old.LastFork) NoteFork(LedgerOf(folder), next, fork);
             if (next.Problem is { Offer: not null } offer && offer != old.Problem) CheckOffer(folder, offer, next);
         }
+    }
+
+    /// <summary>A lag that starts in the future does not grow during an outage of the queens, so a failover could lose too much.</summary>
+    private void CheckStartOfLag(StandbyRecord record)
+    {
+        long now = _world.Time.GetUtcNow().ToUnixTimeSeconds();
+        bool isInFuture = record.LateSinceUnixSeconds > now;
+        Violation.Unless(!isInFuture, "lag-starts-in-the-past", () => $"at {now}, the record is {StandbyJson.Write(record)}");
     }
 
     /// <summary>The warning of a failover that the queens had forgotten names all later writes of the former primary.</summary>

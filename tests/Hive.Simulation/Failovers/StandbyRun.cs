@@ -28,6 +28,9 @@ internal sealed class StandbyRun : IRun
     /// <summary>Longer than the back-off of a container, and an announced absence.</summary>
     private static readonly TimeSpan Recovery = TimeSpan.FromMinutes(9);
 
+    /// <summary>Longer than a run.</summary>
+    private static readonly TimeSpan ClockError = TimeSpan.FromHours(2);
+
     private readonly RunOptions _options;
     private readonly Timeline _timeline = new();
     private readonly PodsWorld _world;
@@ -35,6 +38,7 @@ internal sealed class StandbyRun : IRun
     private readonly StandbyNemesis _volumeFaults;
     private readonly StandbyLeaders _leaders;
     private readonly DatabaseOwner _owner;
+    private readonly bool _wasClockAhead;
 
     /// <summary>Null unless the queens are real members.</summary>
     private readonly MachineQueens? _queens;
@@ -57,6 +61,7 @@ internal sealed class StandbyRun : IRun
             Neighbour = options.Scenario == Scenario.Rollbacks && random.OneIn(2) ? new Neighbour(_world, random.Fork()) : null,
         };
         if (options.Scenario == Scenario.Machines) _queens = new MachineQueens(_world, random.Fork(), options, members, RunFor);
+        _wasClockAhead = _queens is null && random.OneIn(2);
     }
 
     private ReplicaChecker Checker => _world.Replicas!;
@@ -78,6 +83,7 @@ internal sealed class StandbyRun : IRun
         Tick();
         _nodeFaults.Start();
         StoreSettings();
+        if (_wasClockAhead) _world.Log.AppendWithClockAhead(ClockError);
         foreach (SimDrone drone in _world.Drones) drone.Start();
         new LeaderLoops(_world).Start();
         _volumeFaults.Start();

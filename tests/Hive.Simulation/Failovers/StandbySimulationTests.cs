@@ -15,6 +15,10 @@ public sealed class StandbySimulationTests
     }
 
     [Fact]
+    public void Lag_is_counted_by_the_present_clock_after_a_clock_was_ahead() =>
+        Assert.Null(Run.Execute(new RunOptions(27) { Scenario = Scenario.Standby }).Broken);
+
+    [Fact]
     public void Copy_of_a_standby_machine_does_not_take_its_name() =>
         Assert.Null(Run.Execute(new RunOptions(6) { Scenario = Scenario.Standby }).Broken);
 
