@@ -48,7 +48,9 @@ internal static class MachineFaults
         await shop.UntilAsync(() => shop.Owner.Rack.View.MoveLeaderAsync(shop.Third.Number));
         string chain = "add chain inet late out { type filter hook output priority 0; }";
         (await primary.RunAsync($"nft 'add table inet late; {chain}; add rule inet late out tcp dport {port} reject'")).Must();
-        await shop.UntilRecordAsync(record => record.Standby == shop.Third.Node);
+
+        // The third node gets no copy either, so it stays a candidate and the late standby keeps its role.
+        await shop.UntilRecordAsync(record => record.Candidate == shop.Third.Node);
 
         shop.Owner.Rack.View.Avoid(primary.Number);
         await primary.SufferAsync(Trouble.PowerOff, async () =>
