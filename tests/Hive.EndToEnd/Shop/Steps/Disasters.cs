@@ -86,8 +86,16 @@ internal static partial class Disasters
             command = ["backup", "enable", RepositoryOf(owner), "--password-file", PasswordOf(owner)];
         }
         ToolResult backup = (await owner.Rack.HiveAsync(command, Longest)).Must();
-        Assert.True(backup.Error.Length == 0, $"the backup has warnings: {backup.All}");
+        string[] warnings = backup.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        Assert.True(warnings.All(IsAboutClaimOfEarlierStep), $"the backup has warnings: {backup.All}");
         return start;
+    }
+
+    /// <summary>Steps delete the claims that they add, and a backup must then say so. The shop's own claims never go.</summary>
+    private static bool IsAboutClaimOfEarlierStep(string warning)
+    {
+        Match gone = GoneClaim().Match(warning);
+        return gone.Success && gone.Groups[1].Value is not ("shop/orders" or "shop/invoices");
     }
 
     /// <summary>Other nodes can report a node before its time-out. Only a silent one may be lost for good.</summary>
@@ -132,6 +140,9 @@ internal static partial class Disasters
 
     [GeneratedRegex(@"lost for good, `hive ([^`]+)` brings its volumes back as they were \w+ ago")]
     private static partial Regex Advice();
+
+    [GeneratedRegex(@"^Warning: the claim (\S+) was (?:deleted|replaced by a new one)\. ")]
+    private static partial Regex GoneClaim();
 
     [GeneratedRegex(@"\s+")]
     private static partial Regex Spaces();
