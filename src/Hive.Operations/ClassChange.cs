@@ -81,8 +81,12 @@ public sealed record ClassChange(string Namespace, string Claim, bool ToStandby)
         (ReplicaReport? known, string? lack) = facts.AskForReplica(bound.Folder, bound.Node);
         if (lack is not null) throw new OperationRefusal($"{bound.Node} cannot hold a volume of the class standby, because {lack}");
 
-        // The cluster was restored to a time before the volume had this class.
-        if (known is { HasFolder: false, Record: { } remembered }) return remembered with { IsUnconfirmed = true, Accepted = null };
+        // The cluster was restored to a time before the volume had this class. An ended record would end the class again.
+        bool hasLeftClass = known is { Record.IsEnded: true, HasImage: false };
+        if (!hasLeftClass && known is { HasFolder: false, Record: { } remembered })
+        {
+            return remembered with { IsUnconfirmed = true, Accepted = null };
+        }
 
         bound.CheckPods(facts);
         DemandQuota(facts, bound.Claim);

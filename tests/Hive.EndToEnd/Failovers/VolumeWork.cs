@@ -35,6 +35,18 @@ internal static class VolumeWork
         }
     }
 
+    /// <summary>The former standby remembers the end of the class, and then gets the volume as a plain folder.</summary>
+    public static async Task ReturnToClassAsync(StandbyShop shop)
+    {
+        await shop.HiveAsync("volume", "class", StandbyShop.Orders, "local");
+        await shop.HiveAsync("volume", "move", StandbyShop.Orders, "--to", shop.Standby.Node);
+        await shop.UntilServingAsync();
+
+        await shop.HiveAsync("volume", "class", StandbyShop.Orders, "standby");
+        Assert.Equal(shop.Standby.Node, (await shop.UntilProtectedAsync(StandbyShop.Orders)).Primary);
+        await shop.UntilServingAsync();
+    }
+
     /// <summary>A new version of the web tier drops the table. One command undoes that, and the printed one undoes the undo.</summary>
     public static async Task UndoMigrationAsync(StandbyShop shop)
     {

@@ -23,6 +23,19 @@ public sealed class ReplicaTests
     }
 
     [Fact]
+    public async Task Former_standby_reports_a_folder_that_was_moved_there_after_the_end_of_the_class()
+    {
+        using var pair = new ReplicaPair();
+        pair.Record = pair.Record.Next() with { IsEnded = true };
+        await pair.RoundAsync();
+        Assert.False(pair.Standby.Report!.HasFolder);
+
+        Directory.CreateDirectory(pair.Standby.Store.Folder);
+
+        Assert.True(pair.Standby.Report!.HasFolder);
+    }
+
+    [Fact]
     public async Task Failover_keeps_the_later_writes_and_sends_back_only_changes()
     {
         using var pair = new ReplicaPair();

@@ -39,8 +39,8 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
             if (report?.Record is not { } record) return report;
             if (record.Primary == site.Node) report = report with { Mount = mount };
 
-            // A load may have made the folder since the last round. Without it, the leader takes the loaded data for lost.
-            if (AwaitsFirstFolder(record, report)) report = report with { HasFolder = store.HasPlainFolder };
+            // A load, a move or a restore may have made the folder since the last round. The leader must not take it for lost.
+            if (report is { HasFolder: false, HasImage: false }) report = report with { HasFolder = store.HasPlainFolder };
             bool awaitsCheck = record.Standby == site.Node && report.Snapshots.Count > 0 && _check?.IsAwaited != false;
             report = report with { IsDamaged = _check?.IsDamaged == true, AwaitsCheck = awaitsCheck };
             bool isWell = report is { IsBroken: false, IsDamaged: false, AwaitsCheck: false, Problem: null };
@@ -83,12 +83,6 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
     private bool IsDiskFull => site.Host.FreeBytes == 0;
 
     private bool IsOrderStored => Order.Record.Serial == store.Order?.Record.Serial;
-
-    private bool AwaitsFirstFolder(StandbyRecord record, ReplicaReport report)
-    {
-        bool isNew = record is { IsStarted: false, Base: null } && record.Primary == site.Node;
-        return isNew && report is { HasFolder: false, HasImage: false };
-    }
 
     /// <summary>Stores the order, and takes the node's role.</summary>
     public async Task BeginRoundAsync(ReplicaOrder order, CancellationToken cancellation)
