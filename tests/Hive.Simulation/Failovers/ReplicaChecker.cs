@@ -26,6 +26,9 @@ internal sealed class ReplicaChecker
 
     /// <summary>Writes that a restore has left only on former standbys, whose removal the leader may have ordered already.</summary>
     private readonly List<(string Folder, BigInteger Writes, TimeSpan Until)> _beingRemoved = [];
+
+    /// <summary>The nodes that had no role at the start of an epoch. One may get a role again before it shows its snapshots.</summary>
+    private readonly HashSet<(string Folder, long Epoch, string Node)> _retiredAtStart = [];
     private bool _acceptsMixedMoments;
     private bool _isRestoringQueens;
 
@@ -197,6 +200,7 @@ internal sealed class ReplicaChecker
             if (_isRestoringQueens || HasCopyTakenOver) continue;
 
             string folder = LocalStorage.FolderOf(after.Value)!;
+            if (next.Epoch > old.Epoch) _retiredAtStart.UnionWith(next.Retired.Select(node => (folder, next.Epoch, node)));
             if (next.Setback is not null && old.Setback is null) NoteSetback(next);
             if (!next.IsUnconfirmed && next.Epoch > old.Epoch) NoteEpoch(LedgerOf(folder), old, next);
             bool isConfirmed = old.IsUnconfirmed && !next.IsUnconfirmed;
@@ -243,7 +247,9 @@ internal sealed class ReplicaChecker
         BigInteger named = ledger.Snapshots[fork.Kept] & ~common;
 
         // The last transfer before a replacement may reach only the former standby. The warning must then name real writes.
-        bool reachedOnlyRetired = begun.Length > 0 && record.Retired.Contains(fork.Node) && !named.IsZero;
+        bool isRetired = begun.Length > 0 && record.Retired.Contains(fork.Node);
+        bool wasRetired = begun.Any(branch => _retiredAtStart.Contains((ledger.Folder, branch.Epoch, fork.Node)));
+        bool reachedOnlyRetired = (isRetired || wasRetired) && !named.IsZero;
         bool isOfFailover = Failovers > 0 && (wasPassedOver || reachedOnlyRetired);
         Violation.Unless(Evidence.MayHaveForks || Consents > 0 || isOfFailover, "no-false-alarm", () => StandbyJson.Write(record));
 
