@@ -75,7 +75,7 @@ internal sealed class ReplicaChecker
         SimClaimFolders disk = drone.Disk.Claims;
         IEnumerable<Volume> claims = container.Order.Of.Pod.Spec.Volumes.Where(volume => volume.PersistentVolumeClaim is not null);
         string[] folders = [.. claims.Select(volume => disk.ReadLink(SimClaimFolders.LinkOf(container.Pod, volume.Name))!)];
-        SimFiles[] files = [.. folders.Select(disk.Images.FilesOf).OfType<SimFiles>()];
+        SimFiles[] files = [.. folders.Select(disk.FilesOf).OfType<SimFiles>()];
         Violation.Unless(files.Length == folders.Length, "no-stale-copy-serves", () => $"{drone} starts {container.Id} without its files");
 
         _writers.RemoveAll(other => !other.Container.IsRunning);

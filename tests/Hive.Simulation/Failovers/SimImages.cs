@@ -90,9 +90,6 @@ internal sealed class SimImages
     public SimFiles? LinkedFiles(string folder) =>
         ByFolder.GetValueOrDefault(folder) is { LinkedEpoch: { } epoch } image ? image.Copies[epoch] : null;
 
-    /// <summary>The files that a container gets, in either class.</summary>
-    public SimFiles? FilesOf(string folder) => LinkedFiles(folder) ?? ByFolder.GetValueOrDefault(folder)?.Plain;
-
     /// <summary>An administrator adds the kept folders of another machine.</summary>
     public void AddKept(SimImages other)
     {

@@ -52,9 +52,6 @@ internal sealed class SimReplicaStore(string folder, SimDrone drone, SimReplicaH
 
     public Task<ReplicaFacts> ReadAsync(bool isHeld, CancellationToken cancellation)
     {
-        // A folder that leaves the class before its import serves pods as it is.
-        if (Order is { Record.IsEnded: true } && HasPlainFolder) _image.Plain ??= new SimFiles(0);
-
         SnapshotId[] whole = [.. _image.Snapshots.Keys.Where(id => _image.Snapshots[id].IsMarked).OrderBy(id => id.Order)];
         WritableCopy Describe(long epoch)
         {
