@@ -6,6 +6,8 @@ namespace Hive.Alerts;
 /// <summary>Turns a series of reports into incidents.</summary>
 public sealed class IncidentBook(Ledger stored)
 {
+    private const string NodeOutage = "node-not-ready";
+
     private readonly Dictionary<Topic, Track> _tracks = stored.Incidents.Where(one => one.Ended is null).DistinctBy(one => one.Topic)
         .ToDictionary(one => one.Topic, one => new Track { Incident = one });
 
@@ -38,7 +40,8 @@ public sealed class IncidentBook(Ledger stored)
         {
             track.Advance(seen[topic].FirstOrDefault(), isExamined(topic.Namespace) && !folded.Contains(topic), step, now);
         }
-        Track[] nodes = [.. _tracks.Values.Where(track => track.Alert?.Rule == "node-not-ready" && track.IsPresent)];
+        ReplaceByOutages(audience, now);
+        Track[] nodes = [.. _tracks.Values.Where(track => track.Alert?.Rule == NodeOutage && track.IsPresent)];
         foreach (Track track in _tracks.Values.Where(track => nodes.Any(track.IsEffectOf))) track.Seen = TimeSpan.Zero;
         CloseDue(audience, now.Wall);
         OpenDue(now.Wall);
@@ -79,9 +82,28 @@ public sealed class IncidentBook(Ledger stored)
         {
             if (track.Incident is not null && !isGathered) continue;
             _tracks.Remove(topic);
-            if (track.Incident is not { } open) continue;
-            // A receiver that could not be reached meanwhile still learns that there was a trouble.
-            Change(open.Number, one => one with { Ended = now, Told = [.. one.Told.Union(audience.For(one, now, track.Alert))] });
+            Close(track, audience, now);
+        }
+    }
+
+    private void Close(Track track, Audience audience, DateTimeOffset now)
+    {
+        if (track.Incident is not { } open) return;
+        // A receiver that could not be reached meanwhile still learns that there was a trouble.
+        Change(open.Number, one => one with { Ended = now, Told = [.. one.Told.Union(audience.For(one, now, track.Alert))] });
+    }
+
+    /// <summary>Gives a node's outage an incident of its own. Otherwise an open incident of that node would hide the outage.</summary>
+    private void ReplaceByOutages(Audience audience, AlertTime now)
+    {
+        foreach ((Topic topic, Track track) in _tracks.Where(pair => pair.Value.HidesOutage))
+        {
+            // Under a silence, only the end would be sent, although the node is down.
+            if (audience.IsSilenced(track.Incident!, now.Wall, track.Alert)) continue;
+
+            Close(track, audience, now.Wall);
+            track.RestartAtOutage(now);
+            Open(topic, track, now.Wall);
         }
     }
 
@@ -91,12 +113,17 @@ public sealed class IncidentBook(Ledger stored)
         if (!IsGathered([.. waiting.Select(pair => pair.Value.Overdue)])) return;
         foreach ((Topic topic, Track track) in waiting.Where(pair => pair.Value.Overdue >= TimeSpan.Zero && HasRoom(pair.Key)))
         {
-            Incident? earlier = Ledger.Incidents.FindLast(one => one.Topic == topic && now - one.Ended < AlertLimits.Relapse);
-            string symptom = MessageForms.Cut(track.Alert!.Symptom, AlertLimits.StoredText);
-            track.Incident = new Incident(Ledger.LastNumber + 1, topic, track.Alert.Rule, symptom, now - track.Seen, [],
-                Relapses: earlier is null ? 0 : earlier.Relapses + 1);
-            Ledger = Ledger with { Incidents = Pruned(now).Add(track.Incident), LastNumber = track.Incident.Number };
+            Open(topic, track, now);
         }
+    }
+
+    private void Open(Topic topic, Track track, DateTimeOffset now)
+    {
+        Incident? earlier = Ledger.Incidents.FindLast(one => one.Topic == topic && now - one.Ended < AlertLimits.Relapse);
+        string symptom = MessageForms.Cut(track.Alert!.Symptom, AlertLimits.StoredText);
+        track.Incident = new Incident(Ledger.LastNumber + 1, topic, track.Alert.Rule, symptom, now - track.Seen, [],
+            Relapses: earlier is null ? 0 : earlier.Relapses + 1);
+        Ledger = Ledger with { Incidents = Pruned(now).Add(track.Incident), LastNumber = track.Incident.Number };
     }
 
     /// <summary>Warnings, deadlines and Jobs have room of their own, so they cannot keep other failures out.</summary>
@@ -123,6 +150,9 @@ public sealed class IncidentBook(Ledger stored)
         private TimeSpan? _first;
         private bool _isAbsent;
 
+        /// <summary>How long the reports have shown the node as not ready, without a break.</summary>
+        private TimeSpan _outage;
+
         /// <summary>As it was opened. Null before that.</summary>
         public Incident? Incident { get; set; }
 
@@ -136,6 +166,9 @@ public sealed class IncidentBook(Ledger stored)
 
         public TimeSpan Overdue => Seen - (Alert!.Topic.IsWarning ? AlertLimits.WarningHold : AlertLimits.Hold);
 
+        /// <summary>True if the open incident began with another rule, and the node has now been down long enough for a message.</summary>
+        public bool HidesOutage => Incident is { Rule: not NodeOutage } && _outage >= AlertLimits.Hold;
+
         public TimeSpan Calm => TimeSpan.FromSeconds(
             Math.Min(AlertLimits.LongestCalm.TotalSeconds, AlertLimits.Calm.TotalSeconds * Math.Pow(4, Incident?.Relapses ?? 0)));
 
@@ -144,10 +177,14 @@ public sealed class IncidentBook(Ledger stored)
             // A trouble that was never told is forgotten also after cut reports, which bounds the memory.
             bool isAbsent = alert is null && (isExamined || Incident is null);
             if (alert is not null && IsPresent) Seen += step;
+            bool staysDown = IsPresent && Alert?.Rule == NodeOutage && alert?.Rule == NodeOutage;
+            _outage = staysDown ? _outage + step : TimeSpan.Zero;
             Away = isAbsent && _isAbsent ? Away + step : TimeSpan.Zero;
             _first ??= now.Steady;
             (Alert, IsPresent, _isAbsent) = (alert ?? Alert, alert is not null, isAbsent);
         }
+
+        public void RestartAtOutage(AlertTime now) => (Seen, _first) = (_outage, now.Steady - _outage);
 
         /// <summary>True for a trouble without an undo that began with the failure of a node that affects its object.</summary>
         public bool IsEffectOf(Track node) => Incident is null && Alert is { Undo: "" }

@@ -20,7 +20,8 @@ public sealed class MessageForms(Message message, string cluster)
 
     /// <summary>The gravest comes first.</summary>
     private readonly Notice[] _notices =
-        [.. message.Notices.OrderBy(one => (one.IsOver, one.Alert.Topic.IsWarning, one.Alert.Topic.Namespace.Length > 0))
+        [.. message.Notices.Where(one => !IsSuperseded(one, message))
+            .OrderBy(one => (one.IsOver, one.Alert.Topic.IsWarning, one.Alert.Topic.Namespace.Length > 0))
             .ThenBy(one => one.Alert.Topic.IsOfJob())];
 
     public string Title =>
@@ -53,6 +54,10 @@ public sealed class MessageForms(Message message, string cluster)
                 return new(url.Uri, body.ToJsonString());
         }
     }
+
+    /// <summary>True for an end whose object has a new incident in the same message. A text must not call that object resolved.</summary>
+    private static bool IsSuperseded(Notice notice, Message message) =>
+        notice.IsOver && message.Notices.Any(other => !other.IsOver && other.Incident.Topic == notice.Incident.Topic);
 
     /// <summary>If the notices do not fit, their number and their headlines come first, so that a cut loses the least.</summary>
     private string TextWithin(int bytes) => _notices.Length == 1 || Encoding.UTF8.GetByteCount(Text) <= bytes

@@ -31,6 +31,47 @@ public sealed class IncidentTests
         Assert.Equal(["+node/n", "+node/m", "+deployment/web"], _post.Story);
     }
 
+    [Theory]
+    [InlineData("node-flapping")]
+    [InlineData("node-pressure")]
+    public void Node_that_dies_during_another_trouble_gets_one_further_message(string rule)
+    {
+        Diagnosis earlier = Trouble("n", rule, "Node", "");
+        _post.Pass(600, earlier);
+        _post.Pass(60, LostNode("n", Web), Web);
+        _post.ChangeLeader();
+        _post.Pass(60, earlier);
+        _post.Pass(60, LostNode("n", Web), Web);
+
+        Assert.Equal(["+node/n", "-node/n +node/n"], _post.Story);
+        Assert.Equal("node-not-ready", _post.Accepted[^1].Notices[^1].Incident.Rule);
+        Assert.DoesNotContain("Resolved", new MessageForms(_post.Accepted[^1], "hive").Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Silenced_outage_replaces_another_trouble_only_after_the_silence()
+    {
+        _post.Pass(60, Trouble("n", "node-pressure", "Node", ""));
+        _post.Silences.Add(new("s", _post.Now.Wall.AddMinutes(10), Subject: "node/n"));
+        _post.Pass(590, LostNode("n"));
+        Assert.Equal(["+node/n"], _post.Story);
+
+        _post.Pass(20, LostNode("n"));
+        Assert.Equal(["+node/n", "-node/n +node/n"], _post.Story);
+    }
+
+    [Fact]
+    public void Short_losses_of_a_flapping_node_send_no_further_message()
+    {
+        for (int turn = 0; turn < 10; turn++)
+        {
+            _post.Pass(40, Trouble("n", "node-flapping", "Node", ""));
+            _post.Pass(10, LostNode("n"));
+        }
+
+        Assert.Equal(["+node/n"], _post.Story);
+    }
+
     [Fact]
     public void Cause_that_spreads_to_a_second_workload_stays_one_incident()
     {
