@@ -248,6 +248,16 @@ public sealed class PrimaryPlannerTests
     }
 
     [Fact]
+    public void Restored_record_names_a_silent_node_before_one_with_an_empty_disk()
+    {
+        var empty = new ReplicaReport { Snapshots = [] };
+
+        StandbyRecord next = Plan(Volume(Well with { IsUnconfirmed = true }, empty, null))[0];
+
+        Assert.Contains("b has not said", next.Problem!.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Warning_about_a_silent_standby_stays_under_a_new_leader()
     {
         StandbyRecord record = Well with { Problem = new("its standby b does not answer") };

@@ -59,8 +59,13 @@ public static class RestoreRules
     private static string? FindNodeWithOldPod(VolumeStanding volume) =>
         volume.Record.Nodes.FirstOrDefault(node => node != volume.Record.Primary && volume.ReportOf(node) is { IsHeld: true });
 
-    private static string? FindMissingWitness(VolumeStanding volume) =>
-        volume.Record.Nodes.Except(volume.Record.Retired).FirstOrDefault(node => volume.ReportOf(node)?.Record is null);
+    /// <summary>A silent node comes first, because the owner may be able to bring it back.</summary>
+    private static string? FindMissingWitness(VolumeStanding volume)
+    {
+        string[] witnesses = [.. volume.Record.Nodes.Except(volume.Record.Retired)];
+        string? silent = witnesses.FirstOrDefault(node => volume.ReportOf(node) is null);
+        return silent ?? witnesses.FirstOrDefault(node => volume.ReportOf(node)?.Record is null);
+    }
 
     /// <summary>Finds the newest record that a node remembers. Returns null if the queens' record is at least as new.</summary>
     private static StandbyRecord? FindNewer(VolumeStanding volume)
