@@ -72,6 +72,8 @@ internal static class GivenUp
         CodeBlock block = CodeBlock.Read("docs/restored-machine.md").Single(block => block.Mark == $"run by {nameof(GivenUp)}");
         foreach (Machine machine in machines)
         {
+            // `hive member remove` tells the owner to do this.
+            (await stage.Desk.RunAsync(machine, $"systemctl disable --now {Units.QueenOf(machine)}")).Must();
             foreach (string line in block.Lines)
             {
                 string own = line
@@ -80,6 +82,7 @@ internal static class GivenUp
                 (await stage.Desk.RunAsync(machine, own)).Must();
             }
             await stage.Desk.UntilAsync(() => stage.Rack.View.VoterProblemAsync(machine.Number));
+            (await stage.Desk.RunAsync(machine, $"systemctl is-enabled {Units.QueenOf(machine)}")).Must();
             stage.Queens.Add(machine);
         }
     }
