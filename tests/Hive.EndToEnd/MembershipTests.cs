@@ -40,6 +40,23 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    public async Task Drone_learns_the_successor_before_the_only_queen_is_replaced()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(queens: 1, drones: 1);
+        string known = Path.Combine(cluster.Folder, cluster.Drones[0], "queens");
+        string[] start = await AddAsync(cluster, "queen-2");
+        string successor = cluster.Api("queen-2").Authority;
+
+        Task replaced = MustAsync(cluster, ["member", "replace", "queen-1", "queen-2", .. Addresses(cluster, "queen-2")]);
+        cluster.Start("queen-2", start);
+        await replaced;
+
+        Assert.Equal(0, await cluster.ExitCodeAsync("queen-1"));
+        bool HasLearned() => File.Exists(known) && File.ReadAllText(known).Contains(successor, StringComparison.Ordinal);
+        await Poll.UntilAsync(HasLearned, () => "the drone knows the new queen");
+    }
+
+    [Fact]
     public async Task Learner_votes_after_its_promotion_and_invalid_changes_are_rejected_with_advice()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(queens: 1);

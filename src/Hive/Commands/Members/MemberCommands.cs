@@ -34,7 +34,10 @@ internal static class MemberCommands
         Description = "Add it as a learner, which has no vote until `hive member promote`",
     };
     private static readonly Option<bool> Wait = new("--wait") { Description = "Wait until it has caught up, and show the progress" };
-    private static readonly Option<bool> Force = new("--force") { Description = "Remove it even if too few of the other members answer" };
+    private static readonly Option<bool> Force = new("--force")
+    {
+        Description = "Remove it even if too few of the other members answer, or the drones know no other one",
+    };
     private static readonly Option<string?> File = new("--cluster")
     {
         Description = "Cluster file (default: ./cluster.json if it belongs to the profile, otherwise the one next to the profile)",

@@ -132,10 +132,23 @@ internal sealed class MemberSession(CommandContext context, EtcdClient client, s
                 $"only {answering} of the {remaining.Length} voters that would remain answer: without {MemberTable.Title(member)} there would be no quorum. "
                 + $"Start the others first ({string.Join(", ", remaining.Where(m => !table.Answers(m.Id)).Select(MemberTable.Title))}), or use --force");
         }
+        bool isRunningVoter = !member.IsLearner && table.Answers(member.Id);
+        if (!force && isRunningVoter && remaining.Length > 0) await AwaitSuccessorAsync(member, cancellation);
+
         EtcdMembersAnswer answer = await client.RemoveMemberAsync(member.Id, cancellation);
         if (answer.Error is { } error) throw new MemberCommandException($"{MemberTable.Title(member)} was not removed: {error}");
         files?.Remove(new MemberId(member.Id));
         await TellWhatRemainsAsync(member, table.Answers(member.Id), cancellation);
+    }
+
+    private async Task AwaitSuccessorAsync(EtcdMember member, CancellationToken cancellation)
+    {
+        if (context.IsStoreOnly) return;
+        if (await QueenSuccession.AwaitSecondQueenAsync(context.Client, Tell, cancellation)) return;
+
+        throw new MemberCommandException(
+            $"the drones know only one queen, and could lose the cluster without {MemberTable.Title(member)}. "
+            + "Check the other queens with `hive status`, or use --force");
     }
 
     /// <summary>A member that was away has not heard of its removal, and no member can disable its own service.</summary>
