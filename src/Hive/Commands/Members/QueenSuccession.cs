@@ -17,29 +17,35 @@ internal static class QueenSuccession
     public static async Task<bool> AwaitSecondQueenAsync(KubernetesClient client, Action<string> tell, CancellationToken cancellation)
     {
         var reader = new ObjectReader(client, "default", cancellation);
-        if (!await HasOnlyOneQueenAsync(reader)) return true;
+        int? queens = await TryCountQueensAsync(reader, tell);
+
+        // A removal needs only the store. It must also work for a caller who cannot use the Kubernetes API.
+        if (queens is null or > 1) return true;
 
         tell("waiting until the drones know a second queen");
         long began = TimeProvider.System.GetTimestamp();
         while (TimeProvider.System.GetElapsedTime(began) < Patience)
         {
             await Task.Delay(Round, TimeProvider.System, cancellation);
-            if (!await HasOnlyOneQueenAsync(reader)) return true;
+            queens = await TryCountQueensAsync(reader, tell);
+            if (queens > 1) return true;
         }
         return false;
     }
 
-    private static async Task<bool> HasOnlyOneQueenAsync(ObjectReader reader)
+    /// <summary>Counts the queens of the Service. Returns null if it has none, or cannot be read.</summary>
+    private static async Task<int?> TryCountQueensAsync(ObjectReader reader, Action<string> tell)
     {
         try
         {
             EndpointSlice[] slices = await reader.ListAsync<EndpointSlice>();
-            return QueenEndpoints.Of(slices).Count == 1;
+            int count = QueenEndpoints.Of(slices).Count;
+            return count == 0 ? null : count;
         }
-        catch (RefusalException)
+        catch (RefusalException refusal)
         {
-            // A removal needs only the store. It must also work for a caller who cannot use the Kubernetes API.
-            return false;
+            tell($"cannot see which queens the drones know: {refusal.Message}");
+            return null;
         }
     }
 }
