@@ -47,9 +47,10 @@ internal sealed class VolumeInventory(KubernetesClient client, CancellationToken
         foreach (DeletedVolume one in deleted.Where(one => !volumes.Any(volume => LocalStorage.Needs(volume, one.Folder, one.Node))))
         {
             ObjectReference? claim = one.ReadVolume()?.Spec.ClaimRef;
-            rows.Add(new(claim?.Namespace ?? "", claim?.Name ?? "", one.Folder, one.Node, Find(one.Node, one.Folder)?.Bytes,
+            FolderFacts? facts = Find(one.Node, one.Folder);
+            rows.Add(new(claim?.Namespace ?? "", claim?.Name ?? "", one.Folder, one.Node, facts?.Bytes,
                 one.IsExpired ? "Expired" : "Deleted")
-            { Deleted = one, Expires = one.IsExpired ? null : one.Expiry(keep) });
+            { Deleted = one, Expires = one.IsExpired ? null : one.Expiry(keep), Holder = facts?.Pod });
         }
         ILookup<string, string> replicas = (
             from volume in volumes.Concat(deleted.Select(one => one.ReadVolume()).OfType<PersistentVolume>())
@@ -69,7 +70,7 @@ internal sealed class VolumeInventory(KubernetesClient client, CancellationToken
         bool WasHere(PersistentVolume volume) =>
             LocalStorage.FolderOf(volume) == folder.Name && VolumeRecovery.FormerNodesOf(volume).Contains(node);
 
-        var row = new VolumeRow("", "", folder.Name, node, folder.Bytes, VolumeRow.LeftBehind);
+        var row = new VolumeRow("", "", folder.Name, node, folder.Bytes, VolumeRow.LeftBehind) { Holder = folder.Pod };
         if (folder.IsImage) return row with { Standby = folder.Replica!.Record, Requested = Quantity.FromBytes(folder.SizeBytes ?? 0) };
         if (Array.Find(volumes, WasHere)?.Spec.ClaimRef is not { } claim) return row;
         string keep = ShellCommand.Cite($"hive volume restore {folder.Name} --node {node} -n {claim.Namespace} --as NAME");

@@ -17,6 +17,9 @@ internal sealed record VolumeRow(string Namespace, string Claim, string Folder, 
 
     public Time? Expires { get; init; }
 
+    /// <summary>NAMESPACE/NAME of a pod that still holds the folder. Only a deleted or left folder has it.</summary>
+    public string? Holder { get; init; }
+
     /// <summary>What its claim has requested.</summary>
     public Quantity? Requested { get; init; }
 

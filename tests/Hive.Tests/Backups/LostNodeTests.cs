@@ -69,8 +69,10 @@ public sealed class LostNodeTests : IAsyncLifetime
     private static string PodSpec(string image, params string[] claims)
     {
         IEnumerable<string> volumes = claims.Select(name => $$"""{name: {{name}}, persistentVolumeClaim: {claimName: {{name}} } }""");
+        // The returned node then still stops the former pod of this claim when its files are to be removed.
+        int graceSeconds = claims.Contains("conf") ? 15 : 1;
         return $$"""
-            spec: {terminationGracePeriodSeconds: 1, hostNetwork: true, volumes: [{{string.Join(", ", volumes)}}],
+            spec: {terminationGracePeriodSeconds: {{graceSeconds}}, hostNetwork: true, volumes: [{{string.Join(", ", volumes)}}],
               containers: [{name: c, image: "{{image}}", command: [/busybox, sleep, "3600"],
                 volumeMounts: [{name: {{claims.FirstOrDefault("rows")}}, mountPath: /data}]}]}
             """;

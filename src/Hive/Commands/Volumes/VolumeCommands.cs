@@ -116,6 +116,7 @@ internal static class VolumeCommands
             {
                 return CommandContext.Misused;
             }
+            await new FolderRelease(context.Client, ConsoleReporter.Instance, cancellation).WaitAsync(row);
             if (row.Deleted is { } deleted) await new DeletedVolumes(context.Client, cancellation).RemoveAsync(deleted);
             else await new NodeFolder(context.Client, row.Node, row.Folder).RemoveAsync(cancellation);
             Console.WriteLine($"{row.Folder} is removed from {row.Node}");
