@@ -17,7 +17,8 @@ public static class ClientHandlers
     public static QueenHandler Create(ClientCredentials credentials)
     {
         CertificateTrust? trust = credentials.Authority is { } authority ? new([.. credentials.Bundle.Union([authority])]) : null;
-        HttpMessageHandler Connections() => new JointFailureHandler(CreateSockets(credentials.Certificate, trust));
+        HttpMessageHandler Connections() =>
+            new UnsentRequestHandler(new JointFailureHandler(CreateSockets(credentials.Certificate, trust)));
         return new QueenHandler(credentials.Certificate is { } own ? new RenewedCertificateHandler(own, Connections) : Connections(),
             () => CreateSockets(credentials.Certificate, trust));
     }

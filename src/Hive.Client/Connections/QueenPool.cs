@@ -307,7 +307,7 @@ public sealed partial class QueenPool : IDisposable
         }
         catch (HttpRequestException failure)
         {
-            return new(null, WasSent(failure) ? Fate.Unknown : Fate.NotDone, Innermost(failure));
+            return new(null, MayBeSent(failure) ? Fate.Unknown : Fate.NotDone, Innermost(failure));
         }
         catch (OperationCanceledException) when (limit?.IsCancellationRequested == true && !cancellation.IsCancellationRequested)
         {
@@ -374,7 +374,7 @@ public sealed partial class QueenPool : IDisposable
         }
     }
 
-    private static bool WasSent(HttpRequestException failure) =>
+    internal static bool MayBeSent(HttpRequestException failure) =>
         failure.HttpRequestError is not (HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError
             or HttpRequestError.SecureConnectionError);
 

@@ -385,12 +385,8 @@ public sealed class EtcdClient(QueenPool pool) : IDisposable
         }
     }
 
-    private static HttpRequestMessage Post(Uri queen, string path, byte[] body)
-    {
-        var request = new HttpRequestMessage(HttpMethod.Post, new Uri(queen, path)) { Content = new ByteArrayContent(body) };
-        request.Content.Headers.ContentType = new("application/json");
-        return request;
-    }
+    private static HttpRequestMessage Post(Uri queen, string path, byte[] body) =>
+        new(HttpMethod.Post, new Uri(queen, path)) { Content = new RequestBody(body, "application/json") };
 
     internal static JsonObject Range(byte[] key, bool prefix)
     {

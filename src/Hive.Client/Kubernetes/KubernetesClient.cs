@@ -250,11 +250,7 @@ public sealed class KubernetesClient(QueenPool pool, string prefix = "") : IDisp
         request.Headers.TryAddWithoutValidation("Accept", accept);
         request.Headers.UserAgent.Add(new ProductInfoHeaderValue("hive", HiveVersion.Text));
         if (ChangeId is not null && method != HttpMethod.Get) request.Headers.TryAddWithoutValidation("Hive-Change", ChangeId);
-        if (body is not null)
-        {
-            request.Content = new ByteArrayContent(body);
-            request.Content.Headers.ContentType = new MediaTypeHeaderValue(contentType);
-        }
+        if (body is not null) request.Content = new RequestBody(body, contentType);
         return request;
     }
 
