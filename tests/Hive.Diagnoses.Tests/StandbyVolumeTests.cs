@@ -121,7 +121,7 @@ public sealed class StandbyVolumeTests
 
         Assert.Equal("standby-fork", found.Rule);
         Assert.Contains($"went back to {fork.BackTo!.Taken}", found.Cause, StringComparison.Ordinal);
-        Assert.Contains($"hive volume restore v-kept-{fork.Kept}", found.Remedy, StringComparison.Ordinal);
+        Assert.Contains($"hive volume restore v-kept-{fork.Kept} --node {fork.Node} ", found.Remedy, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -157,7 +157,7 @@ internal static class StandbyVolumeRule
     {
         string node = failover.From;
         string folder = StandbyStorage.KeptFolder(LocalStorage.FolderOf(volume)!, failover.Epoch);
-        string restore = ShellCommand.Cite($"hive volume restore {folder} -n {claim.Namespace} --as NAME");
+        string restore = ShellCommand.Cite($"hive volume restore {folder} --node {node} -n {claim.Namespace} --as NAME");
         if (cluster.Lacks<Node>("", node))
         {
             return $"Node {node} was removed, so there is nothing to do. If you need its files and still have its disk, "
@@ -173,7 +173,7 @@ internal static class StandbyVolumeRule
         string folder = StandbyStorage.KeptFolder(LocalStorage.FolderOf(volume)!, fork.Kept);
         string cause = $"claim {claim.Name} went back to {Show(fork.BackTo)}, and its pods went on from there. "
             + $"{fork.Node} has the missing writes up to {fork.Kept.Taken}";
-        string restore = ShellCommand.Cite($"hive volume restore {folder} -n {claim.Namespace} --as NAME");
+        string restore = ShellCommand.Cite($"hive volume restore {folder} --node {fork.Node} -n {claim.Namespace} --as NAME");
         string remedy = $"{restore} gives these files a claim. They expire.";
         if (fork.HasOwnCopy)
         {

@@ -186,9 +186,12 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
             [] => (null, LeftFolders.VolumeFor(await new VolumeInventory(client, cancellation).ReadAsync(reporter.Warn), name, node)
                 ?? throw new VolumeFailure($"no deleted volume of {name} in {space} is kept; `hive volume list` shows all")),
             _ => throw new VolumeFailure(
-                $"{name} may mean {string.Join(" or ", found.Select(one => one.Deleted.Folder))}; name one of these"),
+                $"{name} may mean {string.Join(" or ", found.Select(one => ArgumentsFor(one.Deleted)))}; name one of these"),
         };
     }
+
+    /// <summary>Two nodes can keep files of one name, such as the same snapshot of a volume with a standby.</summary>
+    private static ShellCommand ArgumentsFor(DeletedVolume deleted) => ShellCommand.Of($"{deleted.Folder} --node {deleted.Node}");
 
     private async Task BringBackAsync(DeletedVolume? deleted, PersistentVolume volume, PersistentVolumeClaim claim)
     {

@@ -50,15 +50,25 @@ internal sealed class OrderAudit(StandbyShop shop)
         Assert.DoesNotContain(rows, IsLeftBehind);
         foreach (JsonNode row in rows.Where(row => $"{row["state"]}" == "Deleted"))
         {
-            await shop.HiveAsync("volume", "remove", $"{row["volume"]}", "--yes");
+            await shop.HiveAsync("volume", "remove", $"{row["volume"]}", "--node", $"{row["node"]}", "--yes");
         }
     }
 
     private static string RowOf(Visit visit) => $"number = \"{visit.Order}\"";
 
+    /// <summary>Two nodes can keep files of one name.</summary>
     private async Task<string> ReadOrdersAsync(string folder)
     {
-        await shop.HiveAsync("volume", "restore", folder, "--as", "kept");
+        JsonNode[] kept = [.. (await shop.ListVolumesAsync()).Where(row => $"{row["volume"]}" == folder)];
+        Assert.True(kept.Length > 0, $"no node keeps {folder}");
+        string rows = "";
+        foreach (JsonNode row in kept) rows += await ReadOrdersAsync(folder, $"{row["node"]}");
+        return rows;
+    }
+
+    private async Task<string> ReadOrdersAsync(string folder, string node)
+    {
+        await shop.HiveAsync("volume", "restore", folder, "--node", node, "--as", "kept");
         string rows = await shop.RunWithAsync(
             "kept", "cd /data/postgres; rm -f postmaster.pid; echo select number from orders | postgres --single -D . postgres");
         await shop.KubectlAsync(null, "delete", "pvc", "kept");

@@ -89,6 +89,24 @@ public sealed partial class VolumeCommandTests
         Assert.Contains("found\n", (await VolumeAsync("save", "found", "-")).Must().Output, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Restore_names_the_nodes_that_keep_a_folder_of_one_name()
+    {
+        foreach (string node in (string[])["drone-1", "drone-2"])
+        {
+            string folder = Directory.CreateDirectory(Path.Combine(Cluster.Folder, node, "claims", "pvc-twice")).FullName;
+            await File.WriteAllTextAsync(Path.Combine(folder, "log"), $"kept on {node}\n");
+            (await VolumeAsync("restore", "pvc-twice", "--node", node, "--as", $"twice-{node}")).Must();
+            await DeleteClaimAsync($"twice-{node}");
+        }
+
+        (await VolumeAsync("restore", "pvc-twice", "--as", "twice")).MustFail("pvc-twice --node drone-2");
+        (await VolumeAsync("restore", "pvc-twice", "--node", "drone-2", "--as", "twice")).Must();
+
+        Assert.Contains("kept on drone-2\n", (await VolumeAsync("save", "twice", "-")).Must().Output, StringComparison.Ordinal);
+        (await VolumeAsync("remove", "pvc-twice", "--node", "drone-1", "--yes")).Must();
+    }
+
     private async Task<JsonNode> RowAsync(string volume) =>
         JsonNode.Parse((await VolumeAsync("list", "-o", "json")).Must().Output)!.AsArray()
             .Single(row => (string?)row!["volume"] == volume)!;
