@@ -36,7 +36,7 @@ internal static class MemberCommands
     private static readonly Option<bool> Wait = new("--wait") { Description = "Wait until it has caught up, and show the progress" };
     private static readonly Option<bool> Force = new("--force")
     {
-        Description = "Remove it even if too few of the other members answer, or the drones know no other one",
+        Description = "Remove it even if too few of the other members answer, or no other one serves drones",
     };
     private static readonly Option<string?> File = new("--cluster")
     {

@@ -13,39 +13,39 @@ internal static class QueenSuccession
 {
     private static readonly TimeSpan Round = TimeSpan.FromMilliseconds(300), Patience = TimeSpan.FromSeconds(60);
 
-    /// <summary>Waits until the Service has two queens. Returns false if the time has run out.</summary>
+    /// <summary>
+    /// Waits until the Service has two queens. Returns false if it had only one, and the time has run out.
+    /// A removal needs only the store, so it also goes on for a caller who cannot use the Kubernetes API.
+    /// </summary>
     public static async Task<bool> AwaitSecondQueenAsync(KubernetesClient client, Action<string> tell, CancellationToken cancellation)
     {
         var reader = new ObjectReader(client, "default", cancellation);
-        int? queens = await TryCountQueensAsync(reader, tell);
-
-        // A removal needs only the store. It must also work for a caller who cannot use the Kubernetes API.
-        if (queens is null or > 1) return true;
-
-        tell("waiting until the drones know a second queen");
+        bool hasSeenOnlyOne = false;
         long began = TimeProvider.System.GetTimestamp();
         while (TimeProvider.System.GetElapsedTime(began) < Patience)
         {
-            await Task.Delay(Round, TimeProvider.System, cancellation);
-            queens = await TryCountQueensAsync(reader, tell);
+            int? queens = await TryCountQueensAsync(reader, tell);
             if (queens > 1) return true;
+            if (queens == 0 && !hasSeenOnlyOne) return true;
+            if (queens == 1 && !hasSeenOnlyOne) tell("waiting until the drones know a second queen");
+            hasSeenOnlyOne |= queens == 1;
+            await Task.Delay(Round, TimeProvider.System, cancellation);
         }
-        return false;
+        return !hasSeenOnlyOne;
     }
 
-    /// <summary>Counts the queens of the Service. Returns null if it has none, or cannot be read.</summary>
+    /// <summary>Counts the queens that the caller can see in the Service. Returns null after a failure that may pass.</summary>
     private static async Task<int?> TryCountQueensAsync(ObjectReader reader, Action<string> tell)
     {
         try
         {
             EndpointSlice[] slices = await reader.ListAsync<EndpointSlice>();
-            int count = QueenEndpoints.Of(slices).Count;
-            return count == 0 ? null : count;
+            return QueenEndpoints.Of(slices).Count;
         }
         catch (RefusalException refusal)
         {
             tell($"cannot see which queens the drones know: {refusal.Message}");
-            return null;
+            return refusal.IsPassing ? null : 0;
         }
     }
 }
