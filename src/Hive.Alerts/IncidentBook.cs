@@ -101,9 +101,11 @@ public sealed class IncidentBook(Ledger stored)
             // Under a silence, only the end would be sent, although the node is down.
             if (audience.IsSilenced(track.Incident!, now.Wall, track.Alert)) continue;
 
+            // The node has not been well in between, so this is no further relapse.
+            int relapses = track.Incident!.Relapses;
             Close(track, audience, now.Wall);
             track.RestartAtOutage(now);
-            Open(topic, track, now.Wall);
+            Open(topic, track, relapses, now.Wall);
         }
     }
 
@@ -113,16 +115,15 @@ public sealed class IncidentBook(Ledger stored)
         if (!IsGathered([.. waiting.Select(pair => pair.Value.Overdue)])) return;
         foreach ((Topic topic, Track track) in waiting.Where(pair => pair.Value.Overdue >= TimeSpan.Zero && HasRoom(pair.Key)))
         {
-            Open(topic, track, now);
+            Incident? earlier = Ledger.Incidents.FindLast(one => one.Topic == topic && now - one.Ended < AlertLimits.Relapse);
+            Open(topic, track, relapses: earlier is null ? 0 : earlier.Relapses + 1, now);
         }
     }
 
-    private void Open(Topic topic, Track track, DateTimeOffset now)
+    private void Open(Topic topic, Track track, int relapses, DateTimeOffset now)
     {
-        Incident? earlier = Ledger.Incidents.FindLast(one => one.Topic == topic && now - one.Ended < AlertLimits.Relapse);
         string symptom = MessageForms.Cut(track.Alert!.Symptom, AlertLimits.StoredText);
-        track.Incident = new Incident(Ledger.LastNumber + 1, topic, track.Alert.Rule, symptom, now - track.Seen, [],
-            Relapses: earlier is null ? 0 : earlier.Relapses + 1);
+        track.Incident = new Incident(Ledger.LastNumber + 1, topic, track.Alert.Rule, symptom, now - track.Seen, [], Relapses: relapses);
         Ledger = Ledger with { Incidents = Pruned(now).Add(track.Incident), LastNumber = track.Incident.Number };
     }
 

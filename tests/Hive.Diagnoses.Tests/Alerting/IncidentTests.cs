@@ -49,6 +49,17 @@ public sealed class IncidentTests
     }
 
     [Fact]
+    public void Outage_that_has_replaced_another_trouble_ends_as_soon_as_any_other()
+    {
+        _post.Pass(600, Trouble("n", "node-pressure", "Node", ""));
+        _post.Pass(60, LostNode("n"));
+
+        _post.Pass(40);
+
+        Assert.Equal(["+node/n", "-node/n +node/n", "-node/n"], _post.Story);
+    }
+
+    [Fact]
     public void Silenced_outage_replaces_another_trouble_only_after_the_silence()
     {
         _post.Pass(60, Trouble("n", "node-pressure", "Node", ""));
