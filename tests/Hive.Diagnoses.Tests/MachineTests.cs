@@ -155,6 +155,7 @@ public sealed class MachineTests
     [Theory]
     [InlineData("Error", true)]
     [InlineData(NodeLoss.ExitReason, false)]
+    [InlineData(ContainerEnds.UnobservedReason, false)]
     [InlineData(Fencing.ExitReason, false)]
     public void Container_that_runs_again_after_a_second_outage_has_not_crashed(string reason, bool hasCrashed)
     {
@@ -167,6 +168,26 @@ public sealed class MachineTests
         _world.Pass(2);
 
         Assert.Equal(hasCrashed, Why(ClusterFacts.None).Any(diagnosis => diagnosis.Rule is "crash" or "fenced"));
+    }
+
+    [Theory]
+    [InlineData(NodeLoss.ExitReason, 255, "ContainerCreating", false)]
+    [InlineData(ContainerEnds.UnobservedReason, 137, "ContainerCreating", false)]
+    [InlineData(NodeLoss.ExitReason, 255, "CrashLoopBackOff", true)]
+    [InlineData(ContainerEnds.UnobservedReason, 137, "CrashLoopBackOff", true)]
+    public void Container_whose_end_was_not_seen_is_not_blamed_for_its_exit_code(string reason, int code, string waits, bool isTold)
+    {
+        Node(Ready);
+        const string Containers = "containers: [{name: main, resources: {limits: {memory: 1Gi}}}]";
+        string end = $"{{exitCode: {code}, reason: {reason}}}";
+        _world.Put("{kind: Pod, metadata: {name: p}, spec: {nodeName: n1, " + Containers + "}, status: {phase: Running, "
+            + "containerStatuses: [{name: main, restartCount: 2, state: {waiting: {reason: " + waits + "}}, "
+            + "lastState: {terminated: " + end + "}}]}}");
+        _world.Pass(2);
+
+        IEnumerable<string> causes = Why(ClusterFacts.None).Where(one => one.Rule is "crash" or "out-of-memory").Select(one => one.Cause);
+
+        Assert.Equal(isTold ? ["container main was lost with its machine or its runtime"] : [], causes);
     }
 
     [Theory]

@@ -25,7 +25,10 @@ internal static class PodStates
             ? $"container {failed.Name} {ExitOf(failed.State.Terminated!)}"
             : Words.Quote($"{pod.Status.Reason} {pod.Status.Message}".TrimEnd('.'));
 
-    public static string ExitOf(ContainerStateTerminated end) => $"exits with code {end.ExitCode}" + end switch
+    public static string ExitOf(ContainerStateTerminated end) =>
+        ContainerEnds.IsLost(end) ? "was lost with its machine or its runtime" : $"exits with code {end.ExitCode}{MeaningOf(end)}";
+
+    private static string MeaningOf(ContainerStateTerminated end) => end switch
     {
         { Reason: "OOMKilled" } => " (out of memory)",
         { ExitCode: 126 } => " (a command is not executable)",

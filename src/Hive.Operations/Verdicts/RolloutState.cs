@@ -12,13 +12,6 @@ public enum RolloutStage
     Done,
 }
 
-/// <summary>A pod, and how often its containers have restarted.</summary>
-public sealed record PodRun(string Name, string Uid, int Restarts)
-{
-    public static PodRun Of(Pod pod) =>
-        new(pod.Name, pod.Metadata.Uid, RolloutRules.ContainersOf(pod).Sum(container => container.RestartCount));
-}
-
 /// <summary>The verdict on one object: how far it has come.</summary>
 public sealed record RolloutState(WaitTarget Target, RolloutStage Stage, string Text)
 {

@@ -6,12 +6,13 @@ public sealed class WaitVerdict(TimeSpan timeout, TimeSpan settle)
 {
     /// <summary>A program may end a few times until its database is up, and a registry may fail once.</summary>
     public static readonly TimeSpan LongestHindrance = TimeSpan.FromSeconds(30);
-    public const int MostRestarts = 2;
+    public const int MostCrashes = 2;
 
     /// <summary>Outlasts the 10 s for which most rules of <c>hive why</c> hold back.</summary>
     public static readonly TimeSpan UsualSettle = TimeSpan.FromSeconds(12);
 
-    private readonly Dictionary<string, int> _firstRestarts = [];
+    private readonly Dictionary<string, PodRun> _lastLooks = [];
+    private readonly Dictionary<string, int> _crashes = [];
     private readonly Dictionary<WaitTarget, WorkloadVersion> _firstVersions = [];
     private Dictionary<WaitTarget, TimeSpan> _hinderedSince = [];
     private TimeSpan? _wellSince;
@@ -26,7 +27,7 @@ public sealed class WaitVerdict(TimeSpan timeout, TimeSpan settle)
     public void Observe(IReadOnlyList<RolloutState> states, TimeSpan now)
     {
         PodRun[] pods = [.. states.SelectMany(state => state.Pods)];
-        foreach (PodRun pod in pods) _firstRestarts.TryAdd(pod.Uid, pod.Restarts);
+        foreach (PodRun pod in pods) CountCrashes(pod);
         foreach (RolloutState state in states.Where(one => one.Version is not null)) _firstVersions.TryAdd(state.Target, state.Version!);
         _hinderedSince = states.Where(state => state.Stage == RolloutStage.Hindered)
             .ToDictionary(state => state.Target, state => _hinderedSince.GetValueOrDefault(state.Target, now));
@@ -43,6 +44,14 @@ public sealed class WaitVerdict(TimeSpan timeout, TimeSpan settle)
         IsSettled = Failures.Count == 0 && now - _wellSince >= settle;
     }
 
+    /// <summary>Crashes from before the first look at a pod do not count.</summary>
+    private void CountCrashes(PodRun pod)
+    {
+        PodRun earlier = _lastLooks.GetValueOrDefault(pod.Uid, pod);
+        _crashes[pod.Uid] = _crashes.GetValueOrDefault(pod.Uid) + pod.CountCrashesSince(earlier);
+        _lastLooks[pod.Uid] = pod;
+    }
+
     private RolloutState? FindFailure(RolloutState state, TimeSpan now, bool isDisturbed)
     {
         if (state.Stage == RolloutStage.Failed) return state;
@@ -50,7 +59,7 @@ public sealed class WaitVerdict(TimeSpan timeout, TimeSpan settle)
         {
             return state with { Text = "another command has replaced the awaited version; `hive history` shows it" };
         }
-        if (state.Pods.Any(pod => pod.Restarts - _firstRestarts[pod.Uid] > MostRestarts))
+        if (state.Pods.Any(pod => _crashes[pod.Uid] > MostCrashes))
         {
             return state with { Text = "keeps restarting" };
         }

@@ -36,6 +36,7 @@ public static class Crashes
             new Incident(RecordType.Crashed, Describe(ended.Run, ended.End)) { Lines = LastLines(ended.End.Message), Run = ended.Run })];
     }
 
+    /// <summary>A lost container counts, because its record keeps the last lines before a power cut.</summary>
     private static bool IsCrash(ContainerStateTerminated end) =>
         end.ExitCode != 0 && end.Reason is not (NodeShutdown.ExitReason or Fencing.ExitReason);
 

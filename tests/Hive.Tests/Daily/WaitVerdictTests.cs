@@ -29,12 +29,49 @@ public sealed class WaitVerdictTests
         foreach ((int index, string look) in looks.Split(' ').Index())
         {
             Assert.False(verdict.IsSettled || verdict.Failures.Count > 0);
-            var pod = new PodRun("web-1", "uid", Restarts: look[1] - '0');
+            var pod = new PodRun("web-1", "uid", [new("web", Count: look[1] - '0', HasCrashed: true)]);
             RolloutStage stage = Enum.GetValues<RolloutStage>().Single(one => $"{one}"[0] == look[0]);
             verdict.Observe([new(Web, stage, "") { Pods = [pod] }], TimeSpan.FromSeconds(10 * index));
         }
 
         Assert.Equal((succeeds, !succeeds), (verdict.IsSettled, verdict.Failures.Count > 0));
+    }
+
+    /// <param name="outages">How often each of the pod's four containers has started again since the wait began.</param>
+    [Theory]
+    [InlineData("Error", 1, true)]
+    [InlineData("OOMKilled", 1, true)]
+    [InlineData(Fencing.ExitReason, 3, false)]
+    [InlineData(NodeShutdown.ExitReason, 3, false)]
+    [InlineData(NodeLoss.ExitReason, 3, false)]
+    [InlineData(ContainerEnds.UnobservedReason, 3, false)]
+    public void Restarts_after_outages_do_not_end_the_wait(string reason, int outages, bool fails)
+    {
+        var verdict = new WaitVerdict(TimeSpan.FromMinutes(5), WaitVerdict.UsualSettle);
+        for (int restarts = 0; restarts <= outages; restarts++)
+        {
+            ContainerStatus[] main = [Restarted("a", restarts, reason), Restarted("b", restarts, reason), Restarted("c", restarts, reason)];
+            ContainerStatus init = Restarted("init", restarts, "Completed");
+
+            verdict.Observe(Judge(new() { InitContainerStatuses = [init], ContainerStatuses = main }), TimeSpan.FromSeconds(restarts));
+        }
+
+        Assert.Equal(fails ? ["keeps restarting"] : [], verdict.Failures.Select(state => state.Text));
+    }
+
+    [Fact]
+    public void Outage_of_one_container_does_not_hide_the_crashes_of_another()
+    {
+        var verdict = new WaitVerdict(TimeSpan.FromMinutes(5), WaitVerdict.UsualSettle);
+        for (int restarts = 0; restarts <= 3; restarts++)
+        {
+            Assert.Empty(verdict.Failures);
+            ContainerStatus[] main = [Restarted("a", 1, Fencing.ExitReason), Restarted("b", restarts, "Error")];
+
+            verdict.Observe(Judge(new() { ContainerStatuses = main }), TimeSpan.FromSeconds(restarts));
+        }
+
+        Assert.Equal("keeps restarting", Assert.Single(verdict.Failures).Text);
     }
 
     [Theory]
@@ -136,5 +173,20 @@ public sealed class WaitVerdictTests
         ];
 
         Assert.Equal(stage, $"{new RolloutRules(objects).Judge(Web).Stage}");
+    }
+
+    private static ContainerStatus Restarted(string name, int restarts, string reason) => new()
+    {
+        Name = name,
+        RestartCount = restarts,
+        State = new() { Running = new() },
+        LastState = new() { Terminated = restarts == 0 ? null : new() { Reason = reason, ExitCode = reason == "Completed" ? 0 : 137 } },
+    };
+
+    private static List<RolloutState> Judge(PodStatus status)
+    {
+        var spec = new PodSpec { InitContainers = [new() { Name = "init" }] };
+        var pod = new Pod { Metadata = new() { Name = "db", Uid = "db" }, Spec = spec, Status = status };
+        return new RolloutRules([pod]).JudgeAll([WaitTarget.Of(pod)]);
     }
 }
