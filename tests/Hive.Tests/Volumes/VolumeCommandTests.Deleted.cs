@@ -94,17 +94,17 @@ public sealed partial class VolumeCommandTests
     {
         foreach (string node in (string[])["drone-1", "drone-2"])
         {
-            string folder = Directory.CreateDirectory(Path.Combine(Cluster.Folder, node, "claims", "pvc-twice")).FullName;
+            string folder = Directory.CreateDirectory(Path.Combine(Cluster.Folder, node, "claims", "pvc-doubled")).FullName;
             await File.WriteAllTextAsync(Path.Combine(folder, "log"), $"kept on {node}\n");
-            (await VolumeAsync("restore", "pvc-twice", "--node", node, "--as", $"twice-{node}")).Must();
-            await DeleteClaimAsync($"twice-{node}");
+            (await VolumeAsync("restore", "pvc-doubled", "--node", node, "--as", $"doubled-{node}")).Must();
+            await DeleteClaimAsync($"doubled-{node}");
         }
 
-        (await VolumeAsync("restore", "pvc-twice", "--as", "twice")).MustFail("pvc-twice --node drone-2");
-        (await VolumeAsync("restore", "pvc-twice", "--node", "drone-2", "--as", "twice")).Must();
+        (await VolumeAsync("restore", "pvc-doubled", "--as", "doubled")).MustFail("pvc-doubled --node drone-2");
+        (await VolumeAsync("restore", "pvc-doubled", "--node", "drone-2", "--as", "doubled")).Must();
 
-        Assert.Contains("kept on drone-2\n", (await VolumeAsync("save", "twice", "-")).Must().Output, StringComparison.Ordinal);
-        (await VolumeAsync("remove", "pvc-twice", "--node", "drone-1", "--yes")).Must();
+        Assert.Contains("kept on drone-2\n", (await VolumeAsync("save", "doubled", "-")).Must().Output, StringComparison.Ordinal);
+        (await VolumeAsync("remove", "pvc-doubled", "--node", "drone-1", "--yes")).Must();
     }
 
     private async Task<JsonNode> RowAsync(string volume) =>
