@@ -27,12 +27,17 @@ internal sealed class FolderRelease(KubernetesClient client, IReporter reporter,
             async () => (await folder.DescribeAsync(cancellation)).Pod is null, OperationLimits.CommandPatience, otherwise);
     }
 
-    /// <summary>A pod of that name on another node is its successor.</summary>
+    /// <summary>Returns true if the API no longer wants the pod to run on the node.</summary>
     /// <param name="holder">The pod's namespace and name, with a slash between them.</param>
     private async Task<bool> IsDeletedAsync(string holder, string node)
     {
         if (holder.Split('/') is not [var space, var name]) return false;
         Pod? pod = await _objects.FindAsync<Pod>(space, name);
-        return pod is null || pod.Metadata.DeletionTimestamp is not null || pod.Spec.NodeName != node;
+        if (pod is null) return true;
+
+        // A StatefulSet gives the successor of a deleted pod the same name.
+        bool isSuccessor = pod.Spec.NodeName != node;
+        bool isTerminating = pod.Metadata.DeletionTimestamp is not null;
+        return isSuccessor || isTerminating;
     }
 }
