@@ -159,9 +159,19 @@ internal sealed class LocalCluster : IAsyncDisposable
         () => Running.All(member => member.ReadLog(new LogPosition(entry.Index, entry.Term), 1).Code == LogReadCode.Gone),
         $"logs that begin after entry {entry.Index}");
 
-    /// <summary>Waits until each running member has the entries in which the members publish their names and levels.</summary>
-    public Task UntilAnnouncedAsync() => Eventually(
-        () => Running.All(member => member.Status.Members.All(known => known.Entries > 0)), "all have announced a level");
+    /// <summary>
+    /// Waits until each running member has applied the entries in which the members publish their names
+    /// and levels. A status shows them before they are committed, and a kill can still lose them then.
+    /// </summary>
+    public async Task UntilAnnouncedAsync()
+    {
+        await Eventually(
+            () => Running.All(member => member.Status.Members.All(known => known.Entries > 0)), "all have announced a level");
+        foreach (QueenServer member in Running)
+        {
+            await Eventually(async () => (await member.ProposeAsync(new TickCommand(), default)).Code == QueenCode.Ok, "a later entry");
+        }
+    }
 
     public static MutateCommand Put(string key, string value, LeaseId lease = default) =>
         new(new PutOperation(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value), lease));

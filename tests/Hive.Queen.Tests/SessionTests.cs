@@ -71,12 +71,10 @@ public sealed class SessionTests
     [Fact]
     public async Task Session_ends_only_after_the_leader_has_opened_its_api()
     {
-        await using LocalCluster cluster = await LocalCluster.StartAsync(1);
-        await cluster.Eventually(() => cluster[0].OpensSessions, "the level of sessions");
-        await cluster.KillAsync(0);
+        await using LocalCluster cluster = await LocalCluster.StartAsync(1, start: false);
         cluster.OptionsOf = (_, options) => options with { AwaitsApi = true };
         await cluster.StartMemberAsync(0);
-        await cluster.MustPutAsync(0, "ready", "yes");
+        await cluster.Eventually(() => cluster[0].OpensSessions, "the level of sessions");
         LeaseId session = new(7), timer = new(8);
         var open = new SessionOpenCommand(session, 2, new PutOperation("key"u8.ToArray(), default, session));
         Assert.Equal(QueenCode.Ok, (await cluster[0].ProposeAsync(open, default)).Code);
