@@ -134,11 +134,10 @@ internal sealed class HiddenPasswords(ServiceScope service)
         Dictionary<string, string> secrets = [];
         foreach (Manifest map in service.Objects.Where(one => one.Kind == nameof(ConfigMap)).ToArray())
         {
-            if (map.Document["data"] is not JsonObject { Count: 1 } data) continue;
-            (string key, JsonNode? content) = data.Single();
-            if (!_hidesAll && !IsConfigFromVariable(key) && !_passwords.AreIn((string)content!)) continue;
+            (string key, byte[] content) = ReadSingleFile(map);
+            if (!_hidesAll && !IsConfigFromVariable(key) && !_passwords.AreIn(Encoding.UTF8.GetString(content))) continue;
             service.Objects.Remove(map);
-            var secret = new Secret { Data = OrdinalMap<Bytes>.Empty.With(key, BytesOf((string)content!)) };
+            var secret = new Secret { Data = OrdinalMap<Bytes>.Empty.With(key, content) };
             secrets[map.Name] = service.AddVersioned($"{service.Name}-config", secret);
         }
         Volume Replace(Volume volume) => volume.ConfigMap is { } map && secrets.TryGetValue(map.Name, out string? secret)
@@ -146,6 +145,15 @@ internal sealed class HiddenPasswords(ServiceScope service)
             : volume;
 
         return [.. volumes.Select(Replace)];
+    }
+
+    /// <summary>Returns the one file in the ConfigMap of a config, which is text or binary.</summary>
+    private static (string Key, byte[] Content) ReadSingleFile(Manifest map)
+    {
+        bool isBinary = map.Document["binaryData"] is JsonObject { Count: > 0 };
+        (string key, JsonNode? value) = map.Document[isBinary ? "binaryData" : "data"]!.AsObject().Single();
+        string text = (string)value!;
+        return (key, isBinary ? Convert.FromBase64String(text) : Encoding.UTF8.GetBytes(text));
     }
 
     private bool IsConfigFromVariable(string dataKey) => service.Source.ItemsOf("configs")

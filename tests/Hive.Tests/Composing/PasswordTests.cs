@@ -61,6 +61,20 @@ public sealed class PasswordTests
         Assert.DoesNotContain("summer", ReadAsViewer(sample), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Binary_config_reaches_a_cluster_in_a_Secret()
+    {
+        SampleProject sample = Web("configs: [keys]", "configs: {keys: {file: keys.jks}}\n--- keys.jks\n\u00fe\u00ed");
+        sample.FileEncoding = System.Text.Encoding.Latin1;
+        sample.Secrets = new KnownSecrets([], [1]);
+
+        Secret secret = Assert.Single(All<Secret>(sample));
+
+        Assert.Empty(All<ConfigMap>(sample));
+        Assert.Equal(sample.ReadBytes($"{sample.Folder}/keys.jks"), secret.Data["keys"].Span);
+        Assert.Equal(secret.Name, Assert.Single(PodOf(sample).Volumes).Secret?.SecretName);
+    }
+
     [Theory]
     [InlineData("debug")]
     [InlineData("Europe/Berlin")]

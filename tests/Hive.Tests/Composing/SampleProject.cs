@@ -24,6 +24,8 @@ public sealed partial class SampleProject : IProjectFiles
 
     public Dictionary<string, string> Files { get; }
 
+    public Encoding FileEncoding { get; set; } = Encoding.UTF8;
+
     public KnownImages Images { get; } = new();
 
     public KnownSecrets Secrets { get; set; } = KnownSecrets.None;
@@ -66,7 +68,7 @@ public sealed partial class SampleProject : IProjectFiles
 
     public UserText ReadText(string path) => UserText.Decode(ReadBytes(path));
 
-    public byte[] ReadBytes(string path) => Encoding.UTF8.GetBytes(Files[path]);
+    public byte[] ReadBytes(string path) => FileEncoding.GetBytes(Files[path]);
 
     public string DigestOf(string path) =>
         Convert.ToHexStringLower(SHA256.HashData([.. List(path).SelectMany(file => ReadBytes(file.Path))]));
