@@ -33,7 +33,7 @@ public static class SettingTable
         + "system:kube-controller-manager. An upgrade keeps the behaviour that a cluster had.", TryFlag);
 
     public static readonly Setting<bool> SingleWriter = new("singleWriter", "true", "true or false",
-        "Whether a Deployment with one replica that writes a local volume ends its old pod before it creates the next one. "
+        "Whether a Deployment with one replica that writes a local or standby volume ends its old pod before it creates the next one. "
         + "If false, both can run together, as in Kubernetes. An upgrade keeps the behaviour that a cluster had.", TryFlag);
 
     public static readonly Setting<(int First, int Last)> NodePortRange = new("nodePortRange", "30000-32767",
@@ -62,8 +62,8 @@ public static class SettingTable
     { IsForDrones = true };
 
     public static readonly Setting<int> PodPidsLimit = new("podPidsLimit", "0", "0, or a number from 16 to 4194304",
-        "How many processes and threads a pod may have. With 0, a container may have half of those that its node has for pods. "
-        + "Running containers keep their limit.",
+        "How many processes and threads a pod may have. With 0, a container may have half of those that its node has for pods, "
+        + "but at least a quarter of the machine's limit. Running containers keep their limit.",
         (text, out count) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out count)
             && count is 0 or (>= 16 and <= 4_194_304))
     { IsForDrones = true };
@@ -113,7 +113,7 @@ public static class SettingTable
     { IsForDrones = true };
 
     public static readonly Setting<long> KeepDeletedVolumes = Seconds("keepDeletedVolumes", "7d", "0s", "3650d",
-        "How long the data of a deleted volume of the class local can be brought back. Then it is removed. "
+        "How long the data of a deleted volume of the classes local and standby can be brought back. Then it is removed. "
         + "Applies also to volumes that are already deleted.");
 
     public static readonly Setting<string> SnapshotQueens = new("snapshotQueens", "installed", "installed, all or none",
@@ -126,7 +126,7 @@ public static class SettingTable
         "How many scheduled snapshots each queen keeps. It keeps fewer if they take more than a tenth of its disk.");
 
     public static readonly Setting<RepositoryAddress> BackupRepository = new("backupRepository", "", RepositoryAddress.Forms,
-        "The restic repository for backups of the state, the keys and the volumes of the class local. "
+        "The restic repository for backups of the state, the keys and the volumes of the classes local and standby. "
         + "Its password is in the Secret kube-system/hive-backup. `hive backup enable` sets both.", RepositoryAddress.TryRead);
 
     public static readonly Setting<long> BackupEvery = Seconds("backupEvery", "1d", "1m", "30d",

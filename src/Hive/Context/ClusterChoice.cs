@@ -11,7 +11,8 @@ internal static class ClusterChoice
     public static readonly Option<string?> Profile = new("--profile")
     {
         Description =
-            "Client profile (default: $HIVE_PROFILE, or client.json in .hive/cluster, .hive/dev, .hive/demo, ~/.hive or /var/lib/hive)",
+            "Client profile (default: $HIVE_PROFILE, or client.json in .hive/cluster, .hive/dev, .hive/demo, .hive/larve, ~/.hive "
+            + "or /var/lib/hive)",
         Recursive = true,
     };
 
