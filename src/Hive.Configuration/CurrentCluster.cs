@@ -1,9 +1,7 @@
 using System.Globalization;
-using System.Net;
 using System.Text;
-using System.Text.Json.Nodes;
 using Hive.Objects;
-using Hive.Primitives;
+using Hive.Objects.Contracts;
 using Hive.Queen;
 using Hive.Store;
 
@@ -46,7 +44,6 @@ internal sealed class CurrentCluster(ClusterFile cluster, IQueen queen)
     private static string? ApiOf(QueenMember member, StoreSnapshot now)
     {
         if (now.Get(Encoding.UTF8.GetBytes(HiveKeys.Queen(member.Id))) is not { } announced) return null;
-        JsonNode? api = DeepJson.Parse(announced.Value.Span);
-        return new IPEndPoint(IPAddress.Parse($"{api?["address"]}"), (int)api!["port"]!).ToString();
+        return QueenApiRecord.Read(announced.Value.Span).ToString();
     }
 }

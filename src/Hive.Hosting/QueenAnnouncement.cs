@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Hive.Api.Storage;
 using Hive.Configuration;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Platform;
 using Hive.Platform.Certificates;
 using Hive.Platform.Loops;
@@ -42,9 +43,8 @@ internal sealed class QueenAnnouncement(IQueen queen, QueenEntry self, Certifica
     private async Task<LeaseId?> AnnounceAsync(CancellationToken cancellation)
     {
         var lease = new LeaseId(Random.Shared.NextInt64(1, long.MaxValue));
-        IPEndPoint address = IPEndPoint.Parse(self.Home);
-        var record = new JsonObject { ["address"] = address.Address.ToString(), ["port"] = address.Port };
-        var put = new PutOperation(Encoding.UTF8.GetBytes(HiveKeys.Queen(self.Id)), Encoding.UTF8.GetBytes(record.ToJsonString()), lease);
+        byte[] record = QueenApiRecord.Write(IPEndPoint.Parse(self.Home));
+        var put = new PutOperation(Encoding.UTF8.GetBytes(HiveKeys.Queen(self.Id)), record, lease);
         foreach (Command command in SessionOpening.Commands(queen.OpensSessions, lease, TimeToLiveSeconds, put))
         {
             ProposalResult result = await queen.ProposeAsync(command, cancellation);
