@@ -68,7 +68,7 @@ internal sealed class StandbyMemory(ObjectStorage storage, ReplicaSurvey survey,
 
         NodeStanding StandingOf(string name) => !cluster.Nodes.TryGetValue(name, out Node? node) ? new(name) : new(name)
         {
-            MayWrite = cluster.HasSession(name) || NodeAbsence.HonouredUntil(node) is not null,
+            MayWrite = cluster.HasSession(name) || MayWriteInAbsence(node),
             IsShuttingDown = NodeShutdown.IsShownBy(node),
             IsCordoned = node.Spec.Unschedulable,
             Suits = Suits(node),
@@ -93,6 +93,14 @@ internal sealed class StandbyMemory(ObjectStorage storage, ReplicaSurvey survey,
             HasWaitingPod = hasWaitingPod,
             HasOtherClaims = HasOtherClaims(pods, volumes),
         };
+    }
+
+    /// <summary>A machine that has stopped answering may only be cut off. Its pods then write until they are fenced.</summary>
+    private bool MayWriteInAbsence(Node node)
+    {
+        if (NodeAbsence.HonouredUntil(node) is not null) return true;
+        bool isAbsent = NodeAbsence.Until(node) is not null && !NodeShutdown.IsShownBy(node);
+        return isAbsent && !IsFenced(node.Name);
     }
 
     private static bool HasOtherClaims(Pod[] pods, UsedVolume[] volumes)

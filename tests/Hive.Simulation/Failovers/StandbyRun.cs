@@ -19,6 +19,8 @@ namespace Hive.Simulation.Failovers;
 /// </summary>
 internal sealed class StandbyRun : IRun
 {
+    private const int SeedsPerLongAbsence = 4;
+
     private static readonly TimeSpan Beat = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
 
@@ -100,6 +102,7 @@ internal sealed class StandbyRun : IRun
         CheckRollout();
         CheckIdleness();
         CheckShownPods();
+        if (_options.Scenario == Scenario.Standby && _options.Seed % SeedsPerLongAbsence == 0) CutOffPrimaryDuringAbsence();
     }
 
     public RunResult Result(string? broken, string? detail) => new(
@@ -111,6 +114,28 @@ internal sealed class StandbyRun : IRun
             ("setbacks", Checker.Setbacks), ("forks", Checker.Forks), ("containers started", _world.Running.Starts),
             .. _queens?.Counts ?? [], .. Operations?.Counts ?? [],
         ]);
+
+    /// <summary>
+    /// The primary's drone stops in order, and then its network fails. Its pods write until the absence ends.
+    /// This takes longer than any pause between random faults, so it is a step of its own.
+    /// </summary>
+    private void CutOffPrimaryDuringAbsence()
+    {
+        string node = _owner.Records.First().Primary;
+        SimDrone primary = _world.Drones.First(drone => drone.Name == node && drone.Process is not null);
+        _world.Note($"nemesis: {primary} is cut off during an absence");
+        primary.Process!.Stop(isShutdown: false, () =>
+        {
+            primary.IsCutOff = true;
+            _timeline.After(Look, primary.Start);
+        });
+        TimeSpan end = _timeline.Now + TimeSpan.FromSeconds(NodeAbsence.Seconds) + Calm;
+        while (_timeline.Now < end)
+        {
+            Checker.Write(volume: 0);
+            RunFor(Look);
+        }
+    }
 
     private static PodsPlan DrawPlan(SimRandom random, RunOptions options)
     {

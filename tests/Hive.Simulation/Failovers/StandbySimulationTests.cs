@@ -19,6 +19,10 @@ public sealed class StandbySimulationTests
         Assert.Null(Run.Execute(new RunOptions(27) { Scenario = Scenario.Standby }).Broken);
 
     [Fact]
+    public void Lag_grows_while_a_primary_is_cut_off_during_its_absence() =>
+        Assert.Null(Run.Execute(new RunOptions(4) { Scenario = Scenario.Standby }).Broken);
+
+    [Fact]
     public void Copy_of_a_standby_machine_does_not_take_its_name() =>
         Assert.Null(Run.Execute(new RunOptions(6) { Scenario = Scenario.Standby }).Broken);
 
