@@ -12,6 +12,7 @@ internal static class UnreadKeys
         ("memswap_limit mem_swappiness oom_kill_disable oom_score_adj", "the node decides what happens when memory runs out"),
         ("restart_policy", "the key restart decides"),
         ("rollback_config parallelism delay failure_action monitor max_failure_ratio", "use --wait, and then `hive rollback`"),
+        ("update_config", "a global service always stops its old pod first, and a Job has no rollout"),
         ("preferences max_replicas_per_node", "the scheduler spreads the replicas"),
         ("ipam enable_ipv4 enable_ipv6 attachable driver_opts priority gw_priority", "all pods have one interface in the pod network"),
         ("domainname mac_address", "the pod network decides it"),

@@ -61,6 +61,17 @@ public sealed class TranslationTests
         Assert.Equal(strategy, All<Deployment>(Web(keys, Data))[0].Spec.Strategy.Type);
 
     [Theory]
+    [InlineData("deploy: {mode: global, update_config: {order: stop-first, delay: 5s}}")]
+    [InlineData("deploy: {update_config: {parallelism: 1}}, x-hive: {job: true}")]
+    public void Update_config_of_a_service_without_a_Deployment_only_warns(string keys)
+    {
+        SampleProject sample = Web(keys);
+
+        Assert.NotNull(sample.Translate());
+        Assert.Contains(sample.Remarks.InOrder, remark => remark.Text.Contains("a Job has no rollout", StringComparison.Ordinal));
+    }
+
+    [Theory]
     [InlineData("ports: [127.0.0.1:80:80, '[::1]:81:81']", "")]
     [InlineData("expose: [80]", "")]
     [InlineData("ports: [80:80]", "networks: {default: {internal: true}}")]
