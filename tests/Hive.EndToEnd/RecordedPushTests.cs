@@ -107,6 +107,19 @@ public sealed class RecordedPushTests : IAsyncLifetime
         Assert.Contains("an earlier revision of default/deployment/web", removal, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Image_of_a_suspended_Job_is_not_removed()
+    {
+        await PushAsync(1);
+        JsonNode job = JsonNode.Parse($$"""
+            {"metadata": {"name": "later"}, "spec": {"suspend": true,
+             "template": {"spec": {"restartPolicy": "Never", "containers": [{"name": "c", "image": "{{Image}}"}]} } } }
+            """)!;
+        Assert.True((await _cluster.Client.CreateAsync("/apis/batch/v1/namespaces/default/jobs", job.AsObject(), default)).Ok);
+
+        (await _cluster.HiveAsync("image", "remove", Image)).MustFail("is used by default/job/later");
+    }
+
     private async Task RemovalWaitsForThePodsAsync()
     {
         Assert.Matches($"{Image} .* hive-admin +default/pod/run-1", await HiveAsync("image", "list"));

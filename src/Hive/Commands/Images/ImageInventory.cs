@@ -62,7 +62,26 @@ internal sealed class ImageInventory(KubernetesClient client)
         return uses.Distinct().ToLookup(use => use.Record, use => use.User);
     }
 
-    /// <summary>Workloads by the records of their images. Pods count only for an image that no workload names.</summary>
+    /// <summary>Lists the workloads that may start pods, are of a kind that usually has an owner, and have none.</summary>
+    private async Task<IEnumerable<HiveObject>> ListBareWorkloadsAsync(CancellationToken cancellation)
+    {
+        static bool IsFinished(Job job) =>
+            job.Status.Conditions.Any(condition => condition is { Type: "Complete" or "Failed", Status: ConditionStatus.True });
+
+        IReadOnlyList<Job> jobs = await ListAsync<Job>(mayBeForbidden: true, cancellation);
+        HiveObject[] all =
+        [
+            .. jobs.Where(job => !IsFinished(job)),
+            .. await ListAsync<ReplicaSet>(mayBeForbidden: true, cancellation),
+            .. await ListAsync<ReplicationController>(mayBeForbidden: true, cancellation),
+        ];
+        return all.Where(workload => workload.Metadata.OwnerReferences.Count == 0);
+    }
+
+    /// <summary>
+    /// Workloads by the records of their images. Pods count only for an image that no workload names, and
+    /// bare workloads, such as a suspended Job, only for one that no pod names either.
+    /// </summary>
     private async Task<ILookup<string, string>> UsersAsync(CancellationToken cancellation)
     {
         List<HiveObject> workloads =
@@ -72,10 +91,14 @@ internal sealed class ImageInventory(KubernetesClient client)
             .. await ListAsync<DaemonSet>(cancellation),
             .. await ListAsync<CronJob>(cancellation),
         ];
-        HashSet<string> named = [.. workloads.SelectMany(PushedImages.NamedBy)];
-        return workloads.Concat(await ListAsync<Pod>(cancellation))
-            .SelectMany(PushedImages.NamedBy, (user, record) => (User: user, Record: record))
-            .Where(use => use.User is not Pod || !named.Contains(use.Record))
-            .ToLookup(use => use.Record, use => $"{use.User.Namespace}/{use.User.Kind.ToLowerInvariant()}/{use.User.Name}");
+        IEnumerable<HiveObject>[] ranks = [workloads, await ListAsync<Pod>(cancellation), await ListBareWorkloadsAsync(cancellation)];
+        List<(HiveObject User, string Record)> uses = [];
+        foreach (IEnumerable<HiveObject> rank in ranks)
+        {
+            HashSet<string> named = [.. uses.Select(use => use.Record)];
+            var found = rank.SelectMany(PushedImages.NamedBy, (user, record) => (User: user, Record: record));
+            uses.AddRange(found.Where(use => !named.Contains(use.Record)));
+        }
+        return uses.ToLookup(use => use.Record, use => $"{use.User.Namespace}/{use.User.Kind.ToLowerInvariant()}/{use.User.Name}");
     }
 }
