@@ -21,6 +21,8 @@ public sealed class TimeTravelTests
         await HiveAsync(0, "put", "app/config", """{"replicas":2,"image":"web:1"}""");
         await HiveAsync(0, "put", "app/name", "shop");
         long before = (long)JsonNode.Parse((await HiveAsync(0, "get", "app/name", "-o", "json")).Output)!["revision"]!;
+        ToolResult keys = await HiveAsync(0, "get", "app/name", "--keys-only", "-o", "json");
+        Assert.DoesNotContain("shop", keys.Output, StringComparison.Ordinal);
         DateTimeOffset then = DateTimeOffset.UtcNow;
         await HiveAsync(0, "put", "app/config", """{"replicas":5,"image":"web:1"}""");
         await HiveAsync(0, "put", "app/extra", "x");

@@ -42,11 +42,13 @@ internal static class KvCommands
             if (answer.Error is { } error) return Complain(revision == 0 ? error : await ExplainAsync(travel, error, cancellation));
             if (IsJson(parsed))
             {
+                JsonObject[] pairs = [.. answer.Pairs.Select(DifferenceText.Pair)];
+                if (parsed.GetValue(keysOnly)) Array.ForEach(pairs, pair => pair.Remove("value"));
                 Output.Lines(Output.Json(new JsonObject
                 {
                     ["revision"] = answer.Revision,
                     ["count"] = answer.Count,
-                    ["kvs"] = new JsonArray([.. answer.Pairs.Select(p => (JsonNode)DifferenceText.Pair(p))]),
+                    ["kvs"] = new JsonArray(pairs),
                 }));
                 return 0;
             }
