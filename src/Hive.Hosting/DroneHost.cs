@@ -59,6 +59,7 @@ internal sealed class DroneHost : IAsyncDisposable
             PrintTask = printTask,
             RemovePodsAtExit = removePodsAtExit,
             Queens = queens.Addresses,
+            LearnQueens = queens.Learn,
             History = new HistoryFile(dataFolder, loggers.CreateLogger("drone")).Open(),
             Settings = () => settings.Current,
             Loops = loops ?? LoopLog.NewSupervisor(loggers.CreateLogger("drone")),

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Hive.EndToEnd.World;
+using Hive.Objects.Contracts;
 using Hive.TestKit;
 using Xunit;
 
@@ -43,17 +44,40 @@ public sealed class MembershipTests
     public async Task Drone_learns_the_successor_before_the_only_queen_is_replaced()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(queens: 1, drones: 1);
-        string known = Path.Combine(cluster.Folder, cluster.Drones[0], "queens");
         string[] start = await AddAsync(cluster, "queen-2");
-        string successor = cluster.Api("queen-2").Authority;
 
         Task replaced = MustAsync(cluster, ["member", "replace", "queen-1", "queen-2", .. Addresses(cluster, "queen-2")]);
         cluster.Start("queen-2", start);
         await replaced;
 
         Assert.Equal(0, await cluster.ExitCodeAsync("queen-1"));
-        bool HasLearned() => File.Exists(known) && File.ReadAllText(known).Contains(successor, StringComparison.Ordinal);
-        await Poll.UntilAsync(HasLearned, () => "the drone knows the new queen");
+        await UntilKnownAsync(cluster, cluster.Drones[0], "queen-2");
+    }
+
+    [Fact]
+    public async Task Drone_that_was_off_finds_the_successor_of_the_only_queen()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(queens: 1, drones: 1, nodeTimeout: "4s");
+        string drone = cluster.Drones[0];
+        string file = Path.Combine(cluster.Folder, "cluster.json"), ownFile = Path.Combine(cluster.Folder, "of-the-drone.json");
+        File.Copy(file, ownFile);
+        string history = Path.Combine(cluster.Folder, drone, "history");
+        bool KnowsABranch() => File.Exists(history) && HistoryMark.Parse(File.ReadAllText(history)) is { HasPosition: true };
+        await Poll.UntilAsync(KnowsABranch, () => "the drone has stored the branch of the first queen");
+        await cluster.KillAsync(drone);
+
+        cluster.Start("queen-2", await AddAsync(cluster, "queen-2"));
+        await MustAsync(cluster, ["member", "replace", "queen-1", "queen-2", .. Addresses(cluster, "queen-2")]);
+        Assert.Equal(0, await cluster.ExitCodeAsync("queen-1"));
+        await cluster.LookAgainAsync();
+        await Poll.UntilAsync(
+            async () => await cluster.Client.GetAsync($"/api/v1/nodes/{drone}", default) is { Ok: true, Body: { } node } && !node.IsReady(),
+            () => "the node is not ready");
+
+        cluster.Start(drone, [cluster.Program, "drone", "--cluster", ownFile, "--name", drone, "--remove-pods-at-exit"]);
+
+        await cluster.UntilReadyAsync(drone);
+        await UntilKnownAsync(cluster, drone, "queen-2");
     }
 
     [Fact]
@@ -131,6 +155,14 @@ public sealed class MembershipTests
         await cluster.LookAgainAsync();
         string printed = Assert.Single(added.Output.Split('\n'), line => line.Contains(" queen --cluster ", StringComparison.Ordinal));
         return printed.Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+    }
+
+    /// <summary>Waits until the drone has stored the queen's address for its next start.</summary>
+    private static Task UntilKnownAsync(TestCluster cluster, string drone, string queen)
+    {
+        string file = Path.Combine(cluster.Folder, drone, "queens"), address = cluster.Api(queen).Authority;
+        bool IsKnown() => File.Exists(file) && File.ReadAllText(file).Contains(address, StringComparison.Ordinal);
+        return Poll.UntilAsync(IsKnown, () => $"{drone} knows {queen}");
     }
 
     /// <summary>The options that were given when it was added.</summary>

@@ -12,6 +12,7 @@ namespace Hive.Tests;
 public sealed class QueenSuccessionTests : HttpMessageHandler
 {
     private readonly Queue<int> _answers = new();
+    private Node[] _nodes = [];
 
     /// <param name="answers">For each read, the number of queens in the Service, or the HTTP status of a failure.</param>
     [Theory]
@@ -31,8 +32,34 @@ public sealed class QueenSuccessionTests : HttpMessageHandler
         Assert.Empty(_answers);
     }
 
+    [Theory]
+    [InlineData(true, ConditionStatus.Unknown, true)]
+    [InlineData(true, ConditionStatus.True, false)]
+    [InlineData(false, ConditionStatus.Unknown, false)]
+    public async Task Only_an_absent_node_behind_NAT_gets_a_warning(bool isBehindNat, string readiness, bool isNamed)
+    {
+        var tunnel = new TunnelIdentity(Convert.ToBase64String([1, .. new byte[31]]), 51820, IPAddress.Parse("192.0.2.1"), isBehindNat);
+        var node = new Node
+        {
+            Metadata = new() { Name = "home", Annotations = StringMap.Of((TunnelIdentity.Annotation, tunnel.ToString())) },
+            Status = new() { Conditions = [new() { Type = NodeConditionType.Ready, Status = readiness }] },
+        };
+        _nodes = [node];
+        using var client = new KubernetesClient(new QueenPool([new Uri("https://queen")], this));
+        List<string> told = [];
+
+        await QueenSuccession.WarnOfUncallableNodesAsync(client, told.Add, default);
+
+        Assert.Equal(isNamed ? ["node home"] : [], told.Select(line => line[..9]));
+    }
+
     protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
+        if (request.RequestUri!.AbsolutePath == "/api/v1/nodes")
+        {
+            var list = new JsonObject { ["items"] = new JsonArray([.. _nodes.Select(node => HiveJson.ToNode(node))]) };
+            return Task.FromResult(new HttpResponseMessage(HttpStatusCode.OK) { Content = new StringContent(list.ToJsonString()) });
+        }
         int answer = _answers.Dequeue();
         bool isFailure = answer >= 400;
         var response = new HttpResponseMessage(isFailure ? (HttpStatusCode)answer : HttpStatusCode.OK)

@@ -11,7 +11,8 @@ namespace Hive.Api.Documents;
 /// <param name="BaseTicks">The wall time of that revision. Zero if it is not known.</param>
 /// <param name="JumpTo">The revision to which the store jumps because of a rollback. Zero for a leader's first branch.</param>
 /// <param name="Epoch">The value of its <see cref="ClusterEpoch"/>.</param>
-internal sealed record StoreBranchEntry(ulong Id, long Base, long BaseTicks, ulong Term, long JumpTo = 0, long Epoch = 0);
+/// <param name="Leader">The value of the leader's <see cref="MemberId"/>. Zero if it is not known.</param>
+internal sealed record StoreBranchEntry(ulong Id, long Base, long BaseTicks, ulong Term, long JumpTo = 0, long Epoch = 0, ulong Leader = 0);
 
 /// <summary>The recent branches of the store, oldest first. They are a side record, so writing them makes no revision.</summary>
 internal sealed record StoreHistory(ImmutableArray<StoreBranchEntry> Branches)
@@ -86,12 +87,25 @@ internal sealed record StoreHistory(ImmutableArray<StoreBranchEntry> Branches)
         return new WallTime(next?.BaseTicks ?? 0);
     }
 
+    /// <summary>Finds the ended branches whose leaders are not among these members.</summary>
+    public RemovedLeaderBranch[] FindBranchesOfRemovedLeaders(IReadOnlyCollection<MemberId> members)
+    {
+        List<RemovedLeaderBranch> found = [];
+        foreach ((StoreBranchEntry branch, StoreBranchEntry next) in Branches.Zip(Branches.Skip(1)))
+        {
+            var leader = new MemberId(branch.Leader);
+            if (leader.IsNone || members.Contains(leader)) continue;
+            found.Add(new RemovedLeaderBranch(branch.Id, LastRevision: next.Base));
+        }
+        return [.. found];
+    }
+
     /// <summary>Returns the command that adds a branch of the store's term. It has no effect if the record has changed.</summary>
-    public SetRecordCommand Begin(StoreSnapshot at, ClusterEpoch epoch, ulong id, Revision after, long jumpTo = 0)
+    public SetRecordCommand Begin(StoreSnapshot at, ClusterEpoch epoch, MemberId leader, ulong id, Revision after, long jumpTo = 0)
     {
         Invariant.Check(id != 0 && after <= at.Revision);
         long start = Math.Max(after.Value, Branches.LastOrDefault()?.Base ?? 0);
-        var branch = new StoreBranchEntry(id, start, TimeOf(at, start).Ticks, at.AppliedTerm.Value, jumpTo, epoch.Value);
+        var branch = new StoreBranchEntry(id, start, TimeOf(at, start).Ticks, at.AppliedTerm.Value, jumpTo, epoch.Value, leader.Value);
         var next = new StoreHistory([.. Branches.TakeLast(KeptBranches - 1), branch]);
         return new SetRecordCommand(RecordName, Version, EndpointJson.Write(next)) { IsEssential = true };
     }

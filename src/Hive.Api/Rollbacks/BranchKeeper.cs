@@ -36,7 +36,7 @@ internal sealed class BranchKeeper(IQueen queen, ObjectStorage storage, StoreCli
             await store.InTerm(term).ProposeAsync(endExpiry, repeatable: true, cancellation);
             return false;
         }
-        SetRecordCommand begin = history.Begin(at, epoch, store.Identifiers.Branch(), firstOfTerm);
+        SetRecordCommand begin = history.Begin(at, epoch, queen.Status.Self, store.Identifiers.Branch(), firstOfTerm);
         await store.InTerm(term).ProposeAsync(begin, repeatable: true, cancellation);
         return StoreHistory.Read(queen.Store.Snapshot()).HasBranchOf(term);
     }

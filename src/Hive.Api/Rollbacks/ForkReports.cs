@@ -88,7 +88,7 @@ internal sealed class ForkReports(IQueen queen, ObjectStorage storage, StoreClie
         long present = at.Revision.Value;
         long highest = Math.Clamp(seen.Revision, present, present + LargestLead);
         long target = Math.Min(highest + RevisionAdvance.AtLeast, StoreLimits.HighestAdvance);
-        return history.Begin(at, seen.Epoch, store.Identifiers.Branch(), at.Revision, target);
+        return history.Begin(at, seen.Epoch, queen.Status.Leader, store.Identifiers.Branch(), at.Revision, target);
     }
 
     private static AdvanceRevisionCommand? Jump(StoreSnapshot at, StoreHistory history) =>

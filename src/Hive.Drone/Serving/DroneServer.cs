@@ -178,6 +178,7 @@ internal sealed class DroneServer : IAsyncDisposable
             case ["images", "content"]: await AnswerAsync(context, _node.Images.GiveAsync(context)); break;
             case ["volumes", .. var rest]: await AnswerAsync(context, _node.Volumes.ServeAsync(context, context.Request.Method, rest)); break;
             case ["standby"]: await AnswerAsync(context, _node.Volumes.Replicas.FollowAsync(context)); break;
+            case ["successors"]: await AnswerAsync(context, _node.Successors.ServeAsync(context)); break;
             case ["runtime-trial"]: await TryRuntimeAsync(context); break;
             case ["pods"]: await PodsAsync(context); break;
             case ["metrics"] when context.Request.Headers.Accept == MemberReport.MediaType: await ReportAsync(context); break;

@@ -7,4 +7,4 @@ namespace Hive.Drone.Serving;
 /// <param name="IsReady">Tells whether the drone can do its work.</param>
 internal sealed record ServedNode(
     PodViews Pods, UsageMeter Meter, ProbeFigures Probes, FormerLogs FormerLogs, ImageEndpoints Images, VolumeEndpoints Volumes,
-    Func<StorageFigures> MeasureStorage, Func<bool> IsReady);
+    SuccessorEndpoint Successors, Func<StorageFigures> MeasureStorage, Func<bool> IsReady);

@@ -21,6 +21,9 @@ public sealed record DroneOptions
     /// <summary>Kubernetes API addresses of the queens, such as <c>https://127.0.0.1:16443</c>.</summary>
     public required QueenAddresses Queens { get; init; }
 
+    /// <summary>Adds the addresses of running queens to <see cref="Queens"/>, and stores them for the next start.</summary>
+    public Action<IReadOnlyList<Uri>> LearnQueens { get; init; } = _ => { };
+
     /// <summary>
     /// Certificate and key for <c>system:node:NAME</c> in <c>system:nodes</c>. Presented to the
     /// queens, and on this drone's own port. The creator of these options renews it.

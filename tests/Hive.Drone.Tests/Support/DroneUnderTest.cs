@@ -40,6 +40,7 @@ public sealed class DroneUnderTest : IAsyncDisposable
             Settings = () => Settings,
             VarFolder = VarFolder,
             MachineStops = () => Task.FromResult(MachineStops),
+            LearnQueens = queens => LearnedQueens = queens,
             PrintTask = text => { lock (Printed) Printed.Add(text); },
         };
     }
@@ -56,6 +57,8 @@ public sealed class DroneUnderTest : IAsyncDisposable
     public KeptLog Log { get; } = new();
     public QueensInMemory Queens { get; } = new();
     public List<string> Printed { get; } = [];
+    public IReadOnlyList<Uri> LearnedQueens { get; private set; } = [];
+    public HistoryWitness History => _options.History;
     public DroneDaemon Daemon { get; private set; } = null!;
 
     /// <summary>Null if the runtime connects the pods itself.</summary>

@@ -138,6 +138,7 @@ public sealed class AccessTableTests(SmallCluster small) : IClassFixture<SmallCl
         ("drone DELETE /volumes/nothing", "queen"),
         ("drone POST /volumes/nothing/*", "queen"),
         ("drone POST /standby", "queen"),
+        ("drone POST /successors", "queen"),
         ("drone GET /replicas/nothing", ""),
         ("drone GET /transfers/nothing", ""),
         ("drone GET /pods", "queen"),

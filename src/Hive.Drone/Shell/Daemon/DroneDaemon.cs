@@ -176,6 +176,7 @@ public sealed class DroneDaemon : IAsyncDisposable
             pods.Views, watches.Meter, pods.Figures.Probes, pods.FormerLogs,
             new ImageEndpoints(basis.Runtime, images.Shared, images.Versions, images.Peers, watches.Pressure),
             new VolumeEndpoints(pods.Volumes.Folders, pods.Volumes.Holders, pods.Standby, images.Peers.Channel, options),
+            new SuccessorEndpoint(options, () => pods.Loop.Session.Current.HasSession),
             MeasureStorage, IsReady);
         try
         {

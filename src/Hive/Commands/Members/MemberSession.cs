@@ -144,6 +144,7 @@ internal sealed class MemberSession(CommandContext context, EtcdClient client, s
     private async Task AwaitSuccessorAsync(EtcdMember member, CancellationToken cancellation)
     {
         if (context.IsStoreOnly) return;
+        await QueenSuccession.WarnOfUncallableNodesAsync(context.Client, Tell, cancellation);
         if (await QueenSuccession.AwaitSecondQueenAsync(context.Client, Tell, cancellation)) return;
 
         throw new MemberCommandException(

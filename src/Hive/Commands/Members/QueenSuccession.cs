@@ -7,7 +7,8 @@ namespace Hive.Commands.Members;
 
 /// <summary>
 /// Drones learn of queens from the Service <c>kubernetes</c>. A new queen appears there some seconds
-/// after its start. If the only known queen is removed before that, no drone finds the cluster again.
+/// after its start. If the only known queen is removed before that, a drone has no session until the
+/// leader calls it. The leader cannot call a drone behind NAT.
 /// </summary>
 internal static class QueenSuccession
 {
@@ -32,6 +33,26 @@ internal static class QueenSuccession
             await Task.Delay(Round, TimeProvider.System, cancellation);
         }
         return !hasSeenOnlyOne;
+    }
+
+    /// <summary>Warns of each node that can learn of a new queen neither from the Service nor from the leader.</summary>
+    public static async Task WarnOfUncallableNodesAsync(KubernetesClient client, Action<string> tell, CancellationToken cancellation)
+    {
+        try
+        {
+            Node[] nodes = await new ObjectReader(client, space: "", cancellation).ListAsync<Node>();
+            foreach (Node node in nodes)
+            {
+                bool isBehindNat = TunnelIdentity.Of(node) is { IsBehindNat: true };
+                if (!isBehindNat || NodeReadiness.IsReady(node)) continue;
+                tell($"node {node.Name} is not ready, and behind NAT. If it knows none of the remaining queens, "
+                    + "stop its drone when it returns, and run the line of a new `hive token create` there");
+            }
+        }
+        catch (RefusalException refusal)
+        {
+            tell($"cannot see whether a node misses this removal: {refusal.Message}");
+        }
     }
 
     /// <summary>Counts the queens that the caller can see in the Service. Returns null after a failure that may pass.</summary>
