@@ -34,7 +34,7 @@ public sealed class RouteReferenceTests
         route.Rule switch
         {
             RouteRule.Anybody => "without credentials",
-            RouteRule.Tasks => "the queen's machine",
+            RouteRule.Tasks => "a loopback address",
             RouteRule.JoinToken => "a join token",
             RouteRule.QueenToken => "a queen's join token",
             RouteRule.DronesRead => "drones (GET)",

@@ -16,7 +16,8 @@ public static class SettingTable
         + "A drone uses a new value from its next session on.");
 
     public static readonly Setting<long> StandInAfter = Seconds("standInAfter", "0s", "0s", "1d",
-        "How long a node is NotReady until the pods of ReplicaSets get stand-ins on other nodes.");
+        "How long a node is NotReady until the pods of ReplicaSets get stand-ins on other nodes. "
+        + "A node whose drone still reports usually gets at least 15 s.");
 
     public static readonly Setting<long> EvictAfter = Seconds("evictAfter", "5m", "1s", "30d",
         "How long a pod without a toleration of its own stays on a node that is NotReady. Applies to new pods.");
@@ -34,6 +35,7 @@ public static class SettingTable
 
     public static readonly Setting<bool> SingleWriter = new("singleWriter", "true", "true or false",
         "Whether a Deployment with one replica that writes a local or standby volume ends its old pod before it creates the next one. "
+        + "Not if it has its own maxSurge. "
         + "If false, both can run together, as in Kubernetes. An upgrade keeps the behaviour that a cluster had.", TryFlag);
 
     public static readonly Setting<(int First, int Last)> NodePortRange = new("nodePortRange", "30000-32767",
@@ -63,7 +65,8 @@ public static class SettingTable
 
     public static readonly Setting<int> PodPidsLimit = new("podPidsLimit", "0", "0, or a number from 16 to 4194304",
         "How many processes and threads a pod may have. With 0, a container may have half of those that its node has for pods, "
-        + "but at least a quarter of the machine's limit. Running containers keep their limit.",
+        + "but at least a quarter of the machine's limit. "
+        + "Running containers keep their limit, but a pod whose containers together exceed the setting is evicted.",
         (text, out count) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out count)
             && count is 0 or (>= 16 and <= 4_194_304))
     { IsForDrones = true };

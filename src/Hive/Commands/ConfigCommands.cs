@@ -45,7 +45,7 @@ internal static class ConfigCommands
     {
         var name = new Argument<string>("name") { Description = "Name of the setting" };
         var value = new Argument<string>("value") { Description = "Its new value" };
-        var command = new Command("set", "Change a setting, without a restart") { name, value };
+        var command = new Command("set", "Change a setting of the running cluster") { name, value };
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed,
             context => ChangeAsync(context, Named(parsed.GetRequiredValue(name)), parsed.GetRequiredValue(value), cancellation)));
         return command;

@@ -130,7 +130,8 @@ internal static class ObjectCommands
         var timestamps = new Option<bool>("--timestamps") { Description = "With times" };
         var since = new Option<string?>("--since")
         {
-            Description = "Merge the lines of all present and former pods from this time on, such as 10m, 2d or 03:00",
+            Description = "Merge the lines of all present and former pods from this time on, such as 10m, 2d or 03:00. "
+                + "With -f or -p, only one pod",
         };
         var command = new Command("logs", "Show the output of a container, or of all pods that a workload has had")
         {

@@ -18,7 +18,10 @@ internal static class SecretCommand
 {
     private static readonly Argument<string> Name = new("name") { Description = "The Secret. It is created if it is missing" };
     private static readonly Argument<string> Key = new("key") { Description = "The key in the Secret" };
-    private static readonly Option<bool> Restart = new("--restart") { Description = "Restart the workloads that read the value" };
+    private static readonly Option<bool> Restart = new("--restart")
+    {
+        Description = "Restart the Deployments, StatefulSets and DaemonSets that read the value",
+    };
     private static readonly Option<bool> Raw = new("--raw")
     {
         Description = "Store the input byte for byte. Otherwise a single line loses its line end",

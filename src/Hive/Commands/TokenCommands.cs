@@ -107,7 +107,7 @@ internal static class TokenCommands
 
     private static Command Revoke()
     {
-        var token = new Argument<string>("token") { Description = "The token, or its id (the six letters before the dot)" };
+        var token = new Argument<string>("token") { Description = "The token, or its id (the six characters before the dot)" };
         var command = new Command("revoke", "Revoke a token. Machines that already joined with it stay in the cluster") { token };
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {

@@ -18,7 +18,8 @@ internal static class ClusterChoice
 
     public static readonly Option<string?> Kubeconfig = new("--kubeconfig")
     {
-        Description = "Kubeconfig to use instead of a client profile (default: $KUBECONFIG, or ~/.kube/config if there is no profile)",
+        Description = "Kubeconfig to use instead of a client profile (default: $KUBECONFIG, unless the profile is of another cluster; "
+            + "~/.kube/config if there is no profile)",
         Recursive = true,
     };
 

@@ -55,7 +55,7 @@ internal static class CommandReference
 
     private static string Item(Option option)
     {
-        bool isSwitch = option.Arity.MaximumNumberOfValues == 0 || option.ValueType == typeof(bool);
+        bool isSwitch = option.Arity.MaximumNumberOfValues == 0 || option.ValueType == typeof(bool) || option.ValueType == typeof(bool?);
         string names = string.Join(", ", option.Aliases.Prepend(option.Name));
         string? usual = isSwitch || !option.HasDefaultValue
             ? null

@@ -19,7 +19,7 @@ internal static class RepositoryOptions
 
     public static readonly Option<string?> Repository = new("--repository")
     {
-        Description = "The restic repository (default: that of the running cluster, with its credentials)",
+        Description = "The restic repository (default: that of the running cluster, with its credentials). `restore cluster` needs it",
     };
 
     private static readonly (string Entry, Option<string?> File)[] Files =

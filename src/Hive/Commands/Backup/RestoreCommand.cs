@@ -38,7 +38,8 @@ internal static class RestoreCommand
     {
         Description =
             "Continue above this revision. Default: above all revisions that the old cluster can have used since "
-            + "(a million for each second, at least a thousand million). A snapshot of etcd keeps its revision",
+            + "(a million for each second, at least a thousand million; with --data-dir, only that minimum). "
+            + "A snapshot of etcd keeps its revision",
     };
 
     private static readonly Option<bool> WithoutSecrets = new("--without-secrets")

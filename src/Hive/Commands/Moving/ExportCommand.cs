@@ -17,7 +17,7 @@ internal static class ExportCommand
     {
         var folder = new Argument<string?>("folder")
         {
-            Description = "Gets three files to apply in turn (default: all manifests go to standard output)",
+            Description = "Gets up to three files to apply in turn (default: all manifests go to standard output)",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var command = new Command("export", "Write all objects as manifests for another cluster") { folder, CommandContext.Namespace };

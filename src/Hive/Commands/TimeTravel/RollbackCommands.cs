@@ -57,7 +57,7 @@ internal static class RollbackCommands
     public static Command CreateRollback()
     {
         var command = new Command("rollback",
-            "Restore objects, or a whole namespace, to an earlier state. Shows the changes, and asks before it makes them.\n"
+            "Restore objects, or a whole namespace, to an earlier state. Shows the changes, and asks before it replaces or deletes.\n"
             + "The files in volumes go back only with --with-data")
         {
             WhatOrNothing, To, Change, CommandContext.Namespace, Prune, PruneClaims, Alone, WithData, Claims, NewVolumes, DryRun, Yes,
