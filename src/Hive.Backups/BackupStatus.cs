@@ -60,7 +60,10 @@ internal sealed record BackupStatus(
     public bool IsDue(long credentials, long request, TimeSpan interval, BackupTime now, DailyTime? at = null)
     {
         if (request > Request) return true;
-        if (Written is not null && !BackupSchedule.IsDue(Written, now, interval, at ?? DailyTime.None)) return false;
+
+        // A restored cluster has tried no backup yet. It waits a whole interval, because the restore may still read older ones.
+        DailyTime start = Tried is null ? DailyTime.None : at ?? DailyTime.None;
+        if (Written is not null && !BackupSchedule.IsDue(Written, now, interval, start)) return false;
         return credentials != Credentials
             || Tried?.IsWithin(interval < BackupLimits.RetryAfter ? interval : BackupLimits.RetryAfter, now) != true;
     }

@@ -39,6 +39,18 @@ public sealed class CalendarTests
     }
 
     [Theory]
+    [InlineData(4, false)]
+    [InlineData(24, true)]
+    public void Restored_cluster_waits_a_whole_interval_in_spite_of_a_time_of_day(int hours, bool isDue)
+    {
+        Assert.True(DailyTime.TryRead("03:30", out DailyTime? time));
+        var restored = new BackupStatus("/r", Written: new BackupTime(DateTime.UnixEpoch, 0));
+        var now = new BackupTime(DateTime.UnixEpoch.AddHours(hours), TimeSpan.FromHours(hours).Ticks);
+
+        Assert.Equal(isDue, restored.IsDue(credentials: 0, request: 0, TimeSpan.FromDays(1), now, time));
+    }
+
+    [Theory]
     [InlineData("24:00")]
     [InlineData("3")]
     [InlineData("03:30 Mars/Base")]
