@@ -23,7 +23,7 @@ public static class HistoryVitals
     {
         var began = Time.From(new DateTimeOffset(facts.Began.Ticks, TimeSpan.Zero));
         string found = $"the cluster was recovered or restored at {began}, and these queens have the state from before. "
-            + $"These nodes keep their pods, and take no orders from them: {Words.List(facts.Nodes)}";
+            + $"These nodes keep their unfenced pods, and take no orders from them: {Words.List(facts.Nodes)}";
         string advice = "if the recovered queens still run, stop these queens, and let them join again. "
             + "To go on with this state instead, stop the queens, run `hive recover --cluster FILE --name QUEEN` on one, and start it";
         return new Vital("nodes-follow-recovery", Severity.Failure, "are refused by nodes", found, advice);
