@@ -43,10 +43,11 @@ internal sealed class GatewayFeed(KubernetesClient client, NodeNetworkOptions op
 
     public ValueTask DisposeAsync() => _loops?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    /// <summary>A new status changes no route.</summary>
-    private static bool AreSame(CustomObject known, CustomObject next) =>
+    /// <summary>A new status changes no route. A label can, because policy objects select routes by their labels.</summary>
+    internal static bool AreSame(CustomObject known, CustomObject next) =>
         known.Metadata.Uid == next.Metadata.Uid
         && known.Metadata.Generation == next.Metadata.Generation
+        && known.Metadata.Labels.Equals(next.Metadata.Labels)
         && known.Metadata.Annotations.Equals(next.Metadata.Annotations);
 
     private GatewayRoutes Read()

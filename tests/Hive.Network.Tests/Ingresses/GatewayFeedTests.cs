@@ -48,6 +48,16 @@ public sealed class GatewayFeedTests : IDisposable
         Assert.Same(GatewayRoutes.None, await feed.ApplyAsync(state, hasQueens: true));
     }
 
+    [Fact]
+    public void New_label_counts_as_a_change_of_a_route()
+    {
+        var route = new CustomObject { Metadata = new() { Name = "shop", Labels = StringMap.Of(("login", "no")) } };
+        CustomObject Labelled(string value) => route with { Metadata = route.Metadata with { Labels = StringMap.Of(("login", value)) } };
+
+        Assert.True(GatewayFeed.AreSame(route, Labelled("no")));
+        Assert.False(GatewayFeed.AreSame(route, Labelled("yes")));
+    }
+
     private sealed class AbsentQueen : HttpMessageHandler
     {
         protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
