@@ -26,7 +26,7 @@ internal sealed partial class SuccessorCalls(IQueen queen, ObjectStorage storage
     private static readonly byte[] NodePrefix = KeySpace.Bytes(ObjectStorage.PrefixOf(KindOf<Node>.Definition, ""));
 
     /// <summary>Runs until the term is lost.</summary>
-    public async Task LeadAsync(Term term, LoopRun run)
+    public async Task LeadAsync(LoopRun run)
     {
         var limits = new ParallelOptions { MaxDegreeOfParallelism = CallsAtOnce, CancellationToken = run.Cancellation };
         while (true)
