@@ -49,7 +49,8 @@ public static class SettingTable
 
     public static readonly Setting<string> IngressAddress = new("ingressAddress", "",
         "a free IPv4 address of the nodes' network, such as 192.168.1.200",
-        "One address for all Ingresses and Gateways. A node that serves them answers for it, and another takes over when that one fails.",
+        "One address for all Ingresses, and for Gateways without an address of their own. "
+        + "A node that serves them answers for it, and another takes over when that one fails.",
         TryHostAddress)
     { IsForDrones = true };
 

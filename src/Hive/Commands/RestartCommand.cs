@@ -17,7 +17,8 @@ internal static class RestartCommand
 {
     public static Command Create()
     {
-        var command = new Command("restart", "Replace the pods of Deployments, StatefulSets or DaemonSets by a rollout")
+        var command = new Command("restart",
+            "Replace the pods of Deployments, StatefulSets or DaemonSets by a rollout. With --compose, restart containers in place")
         {
             ObjectCommands.What,
             CommandContext.Namespace,

@@ -56,7 +56,8 @@ public sealed partial class ReferenceTests
             ["the annotations of an object", Size(ObjectLimits.AnnotationBytes), "422"],
             ["nesting of an object", Count(ObjectLimits.Depth), "400"],
             ["Kubernetes connections to one queen", Count(api.Connections), "fewer if the queen may open fewer files"],
-            ["waiting time of a Kubernetes write", Time(api.WriteTimeout), "503 if it had no effect, 504 if that is unknown"],
+            ["waiting time of a Kubernetes write", $"no new attempt after {Time(api.WriteTimeout)}",
+                "503 if it had no effect, 504 if that is unknown"],
             ["a container's log file", Size(DroneLimits.LogFileBytes), "it is rotated, and one old file is kept"],
             ["pause before a failed container restarts", Time(DroneLimits.LongestBackOff), "the pause no longer doubles"],
         ];

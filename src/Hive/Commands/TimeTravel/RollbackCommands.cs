@@ -26,7 +26,10 @@ internal static class RollbackCommands
     {
         Description = "Also take the files of the namespace's claims of the class standby back",
     };
-    private static readonly Option<string[]> Claims = new("--claim") { Description = "With --with-data: only this claim. Can be repeated" };
+    private static readonly Option<string[]> Claims = new("--claim")
+    {
+        Description = "With --with-data: only this claim, and those that share a pod with it. Can be repeated",
+    };
     private static readonly Argument<string[]> What = new("what")
     {
         Description = "TYPE NAME... or TYPE/NAME...; namespace/NAME means everything in the namespace",
@@ -35,7 +38,7 @@ internal static class RollbackCommands
     private static readonly Argument<string[]> WhatOrNothing = new("what") { Description = What.Description };
     private static readonly Option<string?> To = new("--to")
     {
-        Description = $"The point in time to restore: {MomentText.Forms}. Default: before the object's last change",
+        Description = $"The point in time to restore: {MomentText.Forms}. Default: before the object's last change other than scaling",
     };
     private static readonly Option<long?> Change = new("--change")
     {
