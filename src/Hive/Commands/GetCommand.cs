@@ -69,7 +69,8 @@ internal static class GetCommand
         {
             if (targets.Count != 1) throw new UsageException("--watch needs one type or one object");
             return await WatchTable.FollowAsync(context, targets[0].Resource,
-                Path(context, parsed, targets[0].Resource, targets[0].Name, listOnly: true), form, cancellation);
+                Path(context, parsed, targets[0].Resource, targets[0].Name, listOnly: true), form, !parsed.GetValue(NoHeaders),
+                cancellation);
         }
         var collected = new JsonArray();
         bool single = targets.Count == 1 && targets[0].Name is not null;

@@ -16,7 +16,7 @@ internal static class WatchTable
     private static readonly TimeSpan ReopenPause = TimeSpan.FromMilliseconds(250);
 
     public static async Task<int> FollowAsync(
-        CommandContext context, ApiResource resource, string path, OutputForm form, CancellationToken cancellation)
+        CommandContext context, ApiResource resource, string path, OutputForm form, bool printsHeader, CancellationToken cancellation)
     {
         bool table = form is OutputForm.Table or OutputForm.Wide;
         bool withNamespace = resource.Namespaced && !path.Contains("/namespaces/", StringComparison.Ordinal);
@@ -31,7 +31,8 @@ internal static class WatchTable
             List<IReadOnlyList<string>> rows = [.. ServerTable.Rows(list.Body, columns, withNamespace, null)];
             IReadOnlyList<string> header = ServerTable.Header(columns, withNamespace);
             widths = Output.Widths(header, rows);
-            Output.Columns(Console.Out, header, rows);
+            if (printsHeader) Output.WriteRow(Console.Out, header, widths);
+            foreach (IReadOnlyList<string> row in rows) Output.WriteRow(Console.Out, row, widths);
         }
         else
         {
