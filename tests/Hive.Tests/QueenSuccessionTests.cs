@@ -57,7 +57,7 @@ public sealed class QueenSuccessionTests : HttpMessageHandler
     {
         if (request.RequestUri!.AbsolutePath == "/api/v1/nodes")
         {
-            var list = new JsonObject { ["items"] = new JsonArray([.. _nodes.Select(node => HiveJson.ToNode(node))]) };
+            var list = new JsonObject { ["items"] = new JsonArray([.. _nodes.Select(HiveJson.ToNode)]) };
             return Task.FromResult(new HttpResponseMessage(HttpStatusCode.OK) { Content = new StringContent(list.ToJsonString()) });
         }
         int answer = _answers.Dequeue();

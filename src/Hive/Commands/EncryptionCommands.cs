@@ -80,7 +80,8 @@ internal static class EncryptionCommands
 
     private static Command Rewrite()
     {
-        var command = new Command("rewrite", "Encrypt all Secrets with the current key. Completes a `rotate` that was interrupted");
+        var command = new Command("rewrite",
+            "Encrypt all Secrets with the current key. Completes a `rotate` that stopped after it had switched the key");
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
             await RewriteAsync(context, cancellation);

@@ -33,7 +33,7 @@ internal static class InstallCommand
     };
     private static readonly Option<string> Root = new("--root")
     {
-        Description = "Install below this folder without starting anything, to build a package or an image",
+        Description = "Install only the program and its units below this folder, without a cluster, to build a package or an image",
         DefaultValueFactory = _ => "/",
     };
     private static readonly Option<string> Prefix = new("--prefix")

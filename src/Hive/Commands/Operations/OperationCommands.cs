@@ -24,7 +24,7 @@ internal static class OperationCommands
     private static Command List()
     {
         var form = new Option<OutputForm>("--output", "-o") { Description = "table, wide, json, yaml or name" };
-        var command = new Command("list", "Show the operations that run, and those that have ended within a day") { form };
+        var command = new Command("list", "Show the operations that run, and the latest that have ended within a day") { form };
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
             ApiAnswer answer = await context.Client.GetAsync(OperationRequest.Path, cancellation);
