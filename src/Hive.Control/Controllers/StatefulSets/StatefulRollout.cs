@@ -103,8 +103,10 @@ internal sealed class StatefulRollout
 
     private void Update()
     {
-        int unavailable = Enumerable.Range(_start, _replicas)
-            .Count(ordinal => !_byOrdinal.TryGetValue(ordinal, out var pod) || !IsHealthy(pod));
+        int[] unavailableIndexes =
+            [.. Enumerable.Range(0, _replicas).Where(index => !_byOrdinal.TryGetValue(_start + index, out var pod) || !IsHealthy(pod))];
+        int unavailable = unavailableIndexes.Length;
+        int highestUnavailable = unavailableIndexes.LastOrDefault(-1);
         int most = _set.Spec.UpdateStrategy.RollingUpdate?.MaxUnavailable is { } amount && amount.TryScale(_replicas, true, out int scaled)
             ? Math.Max(1, scaled)
             : 1;
@@ -115,8 +117,11 @@ internal sealed class StatefulRollout
             if (PodStatuses.HasEnded(pod.Value)) continue;
             if (IsHealthy(pod))
             {
+                // If only lower pods use up the budget, they go first. Otherwise the update would wait for them for ever.
+                if (unavailable >= most && index > highestUnavailable) continue;
                 if (unavailable >= most) return;
                 unavailable++;
+                highestUnavailable = Math.Max(highestUnavailable, index);
             }
             if (!_pods.Delete(pod)) return;
         }
