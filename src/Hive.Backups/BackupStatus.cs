@@ -61,9 +61,10 @@ internal sealed record BackupStatus(
     {
         if (request > Request) return true;
 
-        // A restored cluster has tried no backup yet. It waits a whole interval, because the restore may still read older ones.
-        DailyTime start = Tried is null ? DailyTime.None : at ?? DailyTime.None;
-        if (Written is not null && !BackupSchedule.IsDue(Written, now, interval, start)) return false;
+        // A restored cluster waits a whole interval, because the restore may still read backups that the next one deletes.
+        bool isRestored = Written is not null && Tried is null;
+        DailyTime timeOfDay = isRestored ? DailyTime.None : at ?? DailyTime.None;
+        if (Written is not null && !BackupSchedule.IsDue(Written, now, interval, timeOfDay)) return false;
         return credentials != Credentials
             || Tried?.IsWithin(interval < BackupLimits.RetryAfter ? interval : BackupLimits.RetryAfter, now) != true;
     }

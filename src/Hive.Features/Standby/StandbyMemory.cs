@@ -95,7 +95,10 @@ internal sealed class StandbyMemory(ObjectStorage storage, ReplicaSurvey survey,
         };
     }
 
-    /// <summary>A machine that has stopped answering may only be cut off. Its pods then write until they are fenced.</summary>
+    /// <summary>
+    /// True while the pods of a stopped drone may run. A machine that has stopped answering may only be
+    /// cut off, so its pods may write until they are fenced.
+    /// </summary>
     private bool MayWriteInAbsence(Node node)
     {
         if (NodeAbsence.HonouredUntil(node) is not null) return true;

@@ -62,7 +62,7 @@ internal sealed class ImageInventory(KubernetesClient client)
         return uses.Distinct().ToLookup(use => use.Record, use => use.User);
     }
 
-    /// <summary>Lists the workloads that may start pods, are of a kind that usually has an owner, and have none.</summary>
+    /// <summary>Lists the unfinished Jobs, the ReplicaSets and the ReplicationControllers that have no owner.</summary>
     private async Task<IEnumerable<HiveObject>> ListBareWorkloadsAsync(CancellationToken cancellation)
     {
         static bool IsFinished(Job job) =>
@@ -91,12 +91,13 @@ internal sealed class ImageInventory(KubernetesClient client)
             .. await ListAsync<DaemonSet>(cancellation),
             .. await ListAsync<CronJob>(cancellation),
         ];
-        IEnumerable<HiveObject>[] ranks = [workloads, await ListAsync<Pod>(cancellation), await ListBareWorkloadsAsync(cancellation)];
+        IEnumerable<HiveObject> pods = await ListAsync<Pod>(cancellation);
+        IEnumerable<HiveObject>[] groupsByPriority = [workloads, pods, await ListBareWorkloadsAsync(cancellation)];
         List<(HiveObject User, string Record)> uses = [];
-        foreach (IEnumerable<HiveObject> rank in ranks)
+        foreach (IEnumerable<HiveObject> users in groupsByPriority)
         {
             HashSet<string> named = [.. uses.Select(use => use.Record)];
-            var found = rank.SelectMany(PushedImages.NamedBy, (user, record) => (User: user, Record: record));
+            var found = users.SelectMany(PushedImages.NamedBy, (user, record) => (User: user, Record: record));
             uses.AddRange(found.Where(use => !named.Contains(use.Record)));
         }
         return uses.ToLookup(use => use.Record, use => $"{use.User.Namespace}/{use.User.Kind.ToLowerInvariant()}/{use.User.Name}");
