@@ -58,26 +58,29 @@ public sealed class MembershipTests
     public async Task Drone_that_was_off_finds_the_successor_of_the_only_queen()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(queens: 1, drones: 1, nodeTimeout: "4s");
-        string drone = cluster.Drones[0];
-        string file = Path.Combine(cluster.Folder, "cluster.json"), ownFile = Path.Combine(cluster.Folder, "of-the-drone.json");
-        File.Copy(file, ownFile);
-        string history = Path.Combine(cluster.Folder, drone, "history");
-        bool KnowsABranch() => File.Exists(history) && HistoryMark.Parse(File.ReadAllText(history)) is { HasPosition: true };
-        await Poll.UntilAsync(KnowsABranch, () => "the drone has stored the branch of the first queen");
-        await cluster.KillAsync(drone);
+        string ownFile = await SwitchDroneOffAsync(cluster);
 
         cluster.Start("queen-2", await AddAsync(cluster, "queen-2"));
         await MustAsync(cluster, ["member", "replace", "queen-1", "queen-2", .. Addresses(cluster, "queen-2")]);
         Assert.Equal(0, await cluster.ExitCodeAsync("queen-1"));
-        await cluster.LookAgainAsync();
-        await Poll.UntilAsync(
-            async () => await cluster.Client.GetAsync($"/api/v1/nodes/{drone}", default) is { Ok: true, Body: { } node } && !node.IsReady(),
-            () => "the node is not ready");
 
-        cluster.Start(drone, [cluster.Program, "drone", "--cluster", ownFile, "--name", drone, "--remove-pods-at-exit"]);
+        await AssertDroneReturnsAsync(cluster, ownFile);
+    }
 
-        await cluster.UntilReadyAsync(drone);
-        await UntilKnownAsync(cluster, drone, "queen-2");
+    [Fact]
+    public async Task Drone_that_was_off_finds_the_new_queens_while_its_own_is_dead()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(queens: 1, drones: 1, nodeTimeout: "4s");
+        string ownFile = await SwitchDroneOffAsync(cluster);
+
+        foreach (string queen in (string[])["queen-2", "queen-3"])
+        {
+            cluster.Start(queen, await AddAsync(cluster, queen));
+            await MustAsync(cluster, ["member", "add", queen, .. Addresses(cluster, queen), "--wait"]);
+        }
+        await cluster.KillAsync("queen-1");
+
+        await AssertDroneReturnsAsync(cluster, ownFile);
     }
 
     [Fact]
@@ -155,6 +158,32 @@ public sealed class MembershipTests
         await cluster.LookAgainAsync();
         string printed = Assert.Single(added.Output.Split('\n'), line => line.Contains(" queen --cluster ", StringComparison.Ordinal));
         return printed.Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+    }
+
+    /// <summary>Kills the only drone. Returns a copy of the cluster file, which later changes of the membership do not reach.</summary>
+    private static async Task<string> SwitchDroneOffAsync(TestCluster cluster)
+    {
+        string ownFile = Path.Combine(cluster.Folder, "of-the-drone.json");
+        File.Copy(Path.Combine(cluster.Folder, "cluster.json"), ownFile);
+        string history = Path.Combine(cluster.Folder, cluster.Drones[0], "history");
+        bool KnowsABranch() => File.Exists(history) && HistoryMark.Parse(File.ReadAllText(history)) is { HasPosition: true };
+        await Poll.UntilAsync(KnowsABranch, () => "the drone has stored the branch of the first queen");
+        await cluster.KillAsync(cluster.Drones[0]);
+        return ownFile;
+    }
+
+    private static async Task AssertDroneReturnsAsync(TestCluster cluster, string ownFile)
+    {
+        string drone = cluster.Drones[0];
+        await cluster.LookAgainAsync();
+        await Poll.UntilAsync(
+            async () => await cluster.Client.GetAsync($"/api/v1/nodes/{drone}", default) is { Ok: true, Body: { } node } && !node.IsReady(),
+            () => "the node is not ready");
+
+        cluster.Start(drone, [cluster.Program, "drone", "--cluster", ownFile, "--name", drone, "--remove-pods-at-exit"]);
+
+        await cluster.UntilReadyAsync(drone);
+        await UntilKnownAsync(cluster, drone, "queen-2");
     }
 
     /// <summary>Waits until the drone has stored the queen's address for its next start.</summary>

@@ -87,15 +87,15 @@ internal sealed record StoreHistory(ImmutableArray<StoreBranchEntry> Branches)
         return new WallTime(next?.BaseTicks ?? 0);
     }
 
-    /// <summary>Finds the ended branches whose leaders are not among these members.</summary>
-    public RemovedLeaderBranch[] FindBranchesOfRemovedLeaders(IReadOnlyCollection<MemberId> members)
+    /// <summary>Finds the ended branches whose leaders are not among the running members.</summary>
+    public GoneLeaderBranch[] FindBranchesOfGoneLeaders(IReadOnlyCollection<MemberId> running)
     {
-        List<RemovedLeaderBranch> found = [];
+        List<GoneLeaderBranch> found = [];
         foreach ((StoreBranchEntry branch, StoreBranchEntry next) in Branches.Zip(Branches.Skip(1)))
         {
             var leader = new MemberId(branch.Leader);
-            if (leader.IsNone || members.Contains(leader)) continue;
-            found.Add(new RemovedLeaderBranch(branch.Id, LastRevision: next.Base));
+            if (leader.IsNone || running.Contains(leader)) continue;
+            found.Add(new GoneLeaderBranch(branch.Id, LastRevision: next.Base));
         }
         return [.. found];
     }

@@ -16,13 +16,13 @@ namespace Hive.Api.Drones;
 
 /// <summary>
 /// Tells the drones without a session where the queens are. A drone that was away while its queens were
-/// replaced knows only addresses that no longer answer. A cluster that has removed no former leader makes no calls.
+/// replaced knows only addresses that no longer answer. There are no calls while all former leaders run.
 /// </summary>
 internal sealed partial class SuccessorCalls(IQueen queen, ObjectStorage storage, DroneDialer dialer, ILogger log)
 {
     private const int CallsAtOnce = 32;
 
-    private static readonly TimeSpan Round = TimeSpan.FromSeconds(5), CallTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5), CallTimeout = TimeSpan.FromSeconds(5);
     private static readonly byte[] NodePrefix = KeySpace.Bytes(ObjectStorage.PrefixOf(KindOf<Node>.Definition, ""));
 
     /// <summary>Runs until the term is lost.</summary>
@@ -31,7 +31,7 @@ internal sealed partial class SuccessorCalls(IQueen queen, ObjectStorage storage
         var limits = new ParallelOptions { MaxDegreeOfParallelism = CallsAtOnce, CancellationToken = run.Cancellation };
         while (true)
         {
-            await run.PauseAsync(Round);
+            await run.PauseAsync(Interval);
             StoreSnapshot at = storage.Local;
             if (FindNews(at) is not { } news) continue;
 
@@ -40,25 +40,25 @@ internal sealed partial class SuccessorCalls(IQueen queen, ObjectStorage storage
         }
     }
 
-    /// <summary>Returns null if there is nothing to tell.</summary>
+    /// <summary>Collects the running queens and the branches of the other leaders. Returns null if no leader is gone.</summary>
     private SuccessorNews? FindNews(StoreSnapshot at)
     {
-        MemberId[] members = [.. queen.Status.Members.Select(member => member.Id)];
-        RemovedLeaderBranch[] branches = StoreHistory.Read(at).FindBranchesOfRemovedLeaders(members);
-        if (branches.Length == 0) return null;
+        QueenStatus status = queen.Status;
+        Dictionary<MemberId, Uri> running = [];
+        foreach (QueenMember member in status.Members)
+        {
+            if (at.Get(KeySpace.Bytes(HiveKeys.Queen(member.Id))) is not { } announced) continue;
+            running[member.Id] = new Uri($"https://{QueenApiRecord.Read(announced.Value.Span)}");
+        }
 
-        Uri[] queens = [.. members.Select(member => FindApi(at, member)).OfType<Uri>()];
-        return queens.Length == 0 ? null : new SuccessorNews(queens, branches);
+        // A queen announces itself some time after its start. Until then it would count its own branches as those of another.
+        if (!running.ContainsKey(status.Self)) return null;
+
+        GoneLeaderBranch[] branches = StoreHistory.Read(at).FindBranchesOfGoneLeaders(running.Keys);
+        return branches.Length == 0 ? null : new SuccessorNews([.. running.Values], branches);
     }
 
-    /// <summary>Returns null if the member does not run.</summary>
-    private static Uri? FindApi(StoreSnapshot at, MemberId member)
-    {
-        if (at.Get(KeySpace.Bytes(HiveKeys.Queen(member))) is not { } announced) return null;
-        return new Uri($"https://{QueenApiRecord.Read(announced.Value.Span)}");
-    }
-
-    /// <summary>Finds the drones without a session. One behind NAT can only be called through a connection that it has opened.</summary>
+    /// <summary>Finds the drones without a session. It skips those behind NAT, which no queen can call first.</summary>
     private IEnumerable<DroneAddress> FindSilent(StoreSnapshot at)
     {
         foreach (KeyValue pair in at.Scan(NodePrefix, KeySpace.End(NodePrefix)))
@@ -80,17 +80,18 @@ internal sealed partial class SuccessorCalls(IQueen queen, ObjectStorage storage
             using var body = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(news, SuccessorJson.Default.SuccessorNews));
             using HttpResponseMessage answer = await dialer.SendAsync(HttpMethod.Post, drone, SuccessorNews.Path, body, limit.Token);
             if (answer.StatusCode == HttpStatusCode.OK) Told(log, drone.Node);
+            else NotTold(log, drone.Node, await PodLocator.WordsAsync(answer, limit.Token));
         }
         catch (Exception away) when (away is HttpRequestException or IOException or AuthenticationException or OperationCanceledException)
         {
             cancellation.ThrowIfCancellationRequested();
-            NotReached(log, drone.Node, away.Message);
+            NotTold(log, drone.Node, away.Message);
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Node {Node} has missed the removal of a queen, and was told of the others")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "Node {Node} has no session, and was told where the queens run")]
     private static partial void Told(ILogger log, string node);
 
-    [LoggerMessage(Level = LogLevel.Debug, Message = "Node {Node} could not be told of the present queens: {Problem}")]
-    private static partial void NotReached(ILogger log, string node, string problem);
+    [LoggerMessage(Level = LogLevel.Debug, Message = "Node {Node} was not told where the queens run: {Problem}")]
+    private static partial void NotTold(ILogger log, string node, string problem);
 }

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Hive.Drone.Serving;
 
-/// <summary>Takes the addresses of queens that have replaced those that this drone knows.</summary>
+/// <summary>Takes the addresses of the running queens from a leader, if this drone has lost its own.</summary>
 internal sealed class SuccessorEndpoint(DroneOptions options, Func<bool> hasSession)
 {
     /// <summary>Returns 0 if the request was answered, otherwise the HTTP status of the error with its reason.</summary>
@@ -13,11 +13,11 @@ internal sealed class SuccessorEndpoint(DroneOptions options, Func<bool> hasSess
     {
         if (!HttpMethods.IsPost(context.Request.Method)) return (405, "only POST is allowed here");
         SuccessorNews? news = await TryReadAsync(context);
-        if (news is null) return (400, "the body must name the HTTPS addresses of queens, and the branches of removed leaders");
+        if (news is null) return (400, "the body must name the HTTPS addresses of queens, and the branches of gone leaders");
 
-        // The caller may be a copy of the cluster, on which the owner tries the replacement of a queen.
+        // Both checks keep a copy of the cluster from taking this drone away from the original.
         if (hasSession()) return (409, "this node has a session with other queens");
-        if (!news.Continues(options.History.Mark)) return (409, "the caller has not replaced the last leader that this node has seen");
+        if (!news.IsFromSuccessorOf(options.History.Mark)) return (409, "the caller is no successor of this node's last leader");
 
         options.LearnQueens(news.Queens);
         return (0, "");
