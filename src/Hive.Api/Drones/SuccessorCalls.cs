@@ -1,4 +1,3 @@
-using System.Net;
 using System.Security.Authentication;
 using System.Text;
 using System.Text.Json;
@@ -79,8 +78,9 @@ internal sealed partial class SuccessorCalls(IQueen queen, ObjectStorage storage
         {
             using var body = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(news, SuccessorJson.Default.SuccessorNews));
             using HttpResponseMessage answer = await dialer.SendAsync(HttpMethod.Post, drone, SuccessorNews.Path, body, limit.Token);
-            if (answer.StatusCode == HttpStatusCode.OK) Told(log, drone.Node);
-            else NotTold(log, drone.Node, await PodLocator.WordsAsync(answer, limit.Token));
+            string? refusal = answer.IsSuccessStatusCode ? null : await PodLocator.WordsAsync(answer, limit.Token);
+            if (refusal is null) Told(log, drone.Node);
+            else NotTold(log, drone.Node, refusal);
         }
         catch (Exception away) when (away is HttpRequestException or IOException or AuthenticationException or OperationCanceledException)
         {
