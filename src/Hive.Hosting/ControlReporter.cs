@@ -40,7 +40,7 @@ internal sealed class ControlReporter(ILogger log) : IControlObserver, IMetricsS
     {
         text.Gauge("hive_control_active", "Whether the controllers and the scheduler run on this member.", _decides ? 1 : 0);
         text.Family(Failures, "counter", "Exceptions thrown by controllers and the scheduler. Each is a bug: the log has the stack trace.");
-        foreach ((string controller, long count) in _failures.OrderBy(entry => entry.Key, StringComparer.Ordinal))
+        foreach ((string controller, long count) in _failures.ToArray().OrderBy(entry => entry.Key, StringComparer.Ordinal))
         {
             text.Sample(Failures, $"controller={MetricsText.Quoted(controller)}", count);
         }

@@ -14,7 +14,7 @@ public sealed class PeerTraffic
 
     /// <summary>Bytes sent and received, and connections that failed or broke, for each member. In the order of their ids.</summary>
     public IReadOnlyList<(MemberId Peer, long Sent, long Received, long Failures)> Members =>
-        [.. _lines.OrderBy(line => line.Key.Value)
+        [.. _lines.ToArray().OrderBy(line => line.Key.Value)
             .Select(line => (line.Key, Volatile.Read(ref line.Value.Sent), Volatile.Read(ref line.Value.Received),
                 Volatile.Read(ref line.Value.Failures)))];
 

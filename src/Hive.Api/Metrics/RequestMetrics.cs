@@ -75,7 +75,8 @@ public sealed class RequestMetrics(ServedResources served, IReadOnlyList<IMetric
         text.Sample(InFlight, "request_kind=\"mutating\"", Volatile.Read(ref _writing));
         text.Gauge("apiserver_longrunning_requests", "Open watches.", Volatile.Read(ref _watching));
         text.Family(Requests, "counter", "Completed requests, by resource, verb and HTTP status code.");
-        foreach (((Subject subject, int code), long count) in _ended.OrderBy(entry => entry.Key.Subject.Labels, StringComparer.Ordinal)
+        foreach (((Subject subject, int code), long count) in _ended.ToArray()
+            .OrderBy(entry => entry.Key.Subject.Labels, StringComparer.Ordinal)
             .ThenBy(entry => entry.Key.Code))
         {
             text.Sample(Requests, string.Create(CultureInfo.InvariantCulture, $"code=\"{code}\",{subject.Labels}"), count);
@@ -84,7 +85,7 @@ public sealed class RequestMetrics(ServedResources served, IReadOnlyList<IMetric
         foreach (string name in new[] { Durations, "apiserver_request_sli_duration_seconds" })
         {
             text.Family(name, "histogram", "Duration of requests, without watches.");
-            foreach ((Subject subject, DurationHistogram durations) in _durations.OrderBy(entry => entry.Key.Labels,
+            foreach ((Subject subject, DurationHistogram durations) in _durations.ToArray().OrderBy(entry => entry.Key.Labels,
                 StringComparer.Ordinal))
             {
                 text.Histogram(name, subject.Labels, durations);

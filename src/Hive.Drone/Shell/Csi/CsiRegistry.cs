@@ -24,7 +24,8 @@ internal sealed class CsiRegistry(string? root, TimeProvider clock, ILogger log)
     public event Action? Changed;
 
     /// <summary>Sorted by name.</summary>
-    public IReadOnlyList<CsiDriver> All => [.. _drivers.OrderBy(pair => pair.Key, StringComparer.Ordinal).Select(pair => pair.Value)
+    public IReadOnlyList<CsiDriver> All => [.. _drivers.ToArray()
+        .OrderBy(pair => pair.Key, StringComparer.Ordinal).Select(pair => pair.Value)
         .DistinctBy(driver => driver.Name).OrderBy(driver => driver.Name, StringComparer.Ordinal)];
 
     /// <exception cref="VolumeException">It is not registered.</exception>

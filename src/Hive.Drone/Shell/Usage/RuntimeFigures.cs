@@ -67,7 +67,7 @@ internal sealed class RuntimeFigures : IMetricsSource
 
     public void Write(MetricsText text)
     {
-        KeyValuePair<string, Line>[] operations = [.. _operations.OrderBy(operation => operation.Key, StringComparer.Ordinal)];
+        KeyValuePair<string, Line>[] operations = [.. _operations.ToArray().OrderBy(operation => operation.Key, StringComparer.Ordinal)];
         text.Family(Total, "counter", "Operations of the container runtime.");
         foreach ((string name, Line line) in operations)
         {
