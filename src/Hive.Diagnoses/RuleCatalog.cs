@@ -80,6 +80,7 @@ internal static class RuleCatalog
         DisputedNodeRule.Examine,
         NodeRule.Examine,
         NameServerRule.Examine,
+        ServiceRangeRule.Examine,
         UnencryptedNodeRule.Examine,
         FrontDoorRule.Examine,
         IngressAddressRule.Examine,
