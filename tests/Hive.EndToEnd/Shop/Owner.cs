@@ -12,6 +12,7 @@ internal sealed class Owner(Rack rack, Action<string> say) : IDisposable
     public const string Namespace = "shop";
     private static readonly string Example = Path.Combine(Tool.Repository, "examples", "shop");
     private readonly DirectoryInfo _home = Directory.CreateTempSubdirectory("hive-shop-");
+    private readonly HashSet<string> _failedPushes = [];
     private int _built;
     private int _operations;
 
@@ -63,8 +64,16 @@ internal sealed class Owner(Rack rack, Action<string> say) : IDisposable
         string[] flaw = isBroken ? ["broken"] : [];
         (await Tool.RunAsync(Path.Combine(Example, "make-images"), [PathOf("images"), $"{version}", .. flaw])).Must();
         tag ??= $"{version}";
+        _failedPushes.Add(tag);
         (await TypeAsync("image", "push", PathOf("images/shop.tar"), "--name", $"shop:{tag}")).Must();
+        _failedPushes.Remove(tag);
         return (tag, version);
+    }
+
+    /// <summary>A failed push may leave its version on one node only. Its error tells the owner to push again.</summary>
+    public async Task RepeatFailedPushesAsync()
+    {
+        foreach (string tag in _failedPushes.ToArray()) await PushAsync(tag);
     }
 
     /// <summary>Makes the web tier run what was pushed under a tag.</summary>

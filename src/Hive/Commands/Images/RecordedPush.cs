@@ -55,7 +55,11 @@ internal sealed class RecordedPush(KubernetesClient client, string image, Archiv
         });
         if (failures == 0) return 0;
         bool isRecordedForAll = source is not null && !SparesOtherNodes;
-        if (isRecordedForAll) Output.Error($"new containers run this version of {image}, and wait on a node until it can fetch it");
+        if (isRecordedForAll)
+        {
+            Output.Error($"new containers run this version of {image}, and wait on a node until it can fetch it. "
+                + "Push it again. Otherwise this version is lost if the nodes that have it fail");
+        }
         return CommandContext.Failed;
     }
 

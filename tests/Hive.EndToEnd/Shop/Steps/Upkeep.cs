@@ -60,6 +60,7 @@ internal static class Upkeep
         (await owner.Rack.KubectlAsync(null, "delete", "namespace", Neighbours.EditorObjects.Namespace, "--ignore-not-found")).Must();
         (await owner.Rack.KubectlAsync(null, "delete", "pod/chore", "-n", Owner.Namespace, "--ignore-not-found")).Must();
         await SetStrategyAsync(owner, "Recreate");
+        await owner.RepeatFailedPushesAsync();
         await Shipping.GoodAsync(owner, tag: null);
     }
 
