@@ -49,7 +49,7 @@ internal static class OperationCommands
 
     private static Command Cancel()
     {
-        var command = new Command("cancel", "End an operation, and let the pods that wait for it start again") { Id };
+        var command = new Command("cancel", "End an operation. Waiting pods start again, unless their claim has no data yet") { Id };
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
             string id = parsed.GetRequiredValue(Id);

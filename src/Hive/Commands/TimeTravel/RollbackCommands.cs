@@ -42,7 +42,8 @@ internal static class RollbackCommands
     };
     private static readonly Option<long?> Change = new("--change")
     {
-        Description = "Take back all that one command wrote, and restart its readers. Give the revision of any of its writes",
+        Description = "Take back the writes of one command, and restart its readers. Some new objects, such as claims and Secrets, stay. "
+            + "Give the revision of any of its writes",
     };
     private static readonly Option<bool> Prune = new("--prune")
     {
