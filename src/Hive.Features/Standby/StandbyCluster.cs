@@ -16,7 +16,10 @@ internal sealed class StandbyCluster(ObjectStorage storage, StoreSnapshot at)
 
     public StoreSnapshot At => at;
 
-    public UsedVolume[] Volumes => field ??= [.. storage.Scan<PersistentVolume>(at, "").Select(WithPods).OfType<UsedVolume>()];
+    public UsedVolume[] Volumes => field ??= [.. AllVolumes.Select(WithPods).OfType<UsedVolume>()];
+
+    /// <summary>The volumes of any class that have <see cref="MissedEnds"/>.</summary>
+    public PersistentVolume[] WithMissedEnds => field ??= [.. AllVolumes.Where(HasMissedEnds)];
 
     public ReplicaOrder[] Orders => field ??= [.. Volumes.Select(OrderOf)];
 
@@ -28,8 +31,15 @@ internal sealed class StandbyCluster(ObjectStorage storage, StoreSnapshot at)
 
     public StandbyPlacement Placement => field ??= new StandbyPlacement(this);
 
-    /// <summary>True if a volume has the class, or a claim waits for one.</summary>
-    public bool UsesClass => Volumes.Length > 0 || storage.Scan<PersistentVolumeClaim>(at, "").Any(IsWaiting);
+    /// <summary>True if a volume has the class or has <see cref="MissedEnds"/>, or a claim waits for the class.</summary>
+    public bool UsesClass => Volumes.Length > 0 || WithMissedEnds.Length > 0 || storage.Scan<PersistentVolumeClaim>(at, "").Any(IsWaiting);
+
+    private PersistentVolume[] AllVolumes => field ??= [.. storage.Scan<PersistentVolume>(at, "")];
+
+    public static long BytesOf(PersistentVolume volume) => Math.Max(1, VolumeFit.SizeOf(volume.Spec.Capacity));
+
+    public static bool IsNamedByRecord(PersistentVolume volume, string node) =>
+        StandbyStorage.RecordOf(volume)?.Nodes.Contains(node) == true;
 
     public bool HasSession(string node) => at.Get(Sessions.Key(node)) is not null;
 
@@ -66,6 +76,12 @@ internal sealed class StandbyCluster(ObjectStorage storage, StoreSnapshot at)
         where volume is not null && !StandbyStorage.Owns(volume)
         select volume.Spec.NodeAffinity?.Required;
 
+    private static bool HasMissedEnds(PersistentVolume volume)
+    {
+        if (!LocalStorage.Owns(volume) || MissedEnds.Of(volume).Count == 0) return false;
+        return LocalStorage.IsFolderName(LocalStorage.FolderOf(volume)!);
+    }
+
     private bool IsWaiting(PersistentVolumeClaim claim)
     {
         if (claim.Spec.VolumeName.Length > 0) return false;
@@ -97,8 +113,7 @@ internal sealed class StandbyCluster(ObjectStorage storage, StoreSnapshot at)
     private ReplicaOrder OrderOf(UsedVolume volume)
     {
         StandbyRecord record = volume.Record;
-        long bytes = Math.Max(1, VolumeFit.SizeOf(volume.Volume.Spec.Capacity));
-        return new ReplicaOrder(volume.Folder, record, bytes, PeerOf(record.Standby))
+        return new ReplicaOrder(volume.Folder, record, BytesOf(volume.Volume), PeerOf(record.Standby))
         {
             CandidatePeer = PeerOf(record.Candidate),
             AdmitsMounts = true,
