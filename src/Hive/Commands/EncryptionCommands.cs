@@ -72,7 +72,7 @@ internal static class EncryptionCommands
             Console.WriteLine($"Secrets are now encrypted with {name}; every queen has it.");
             await RewriteAsync(context, cancellation);
             Console.WriteLine(
-                "Older keys are kept: history, backups and archives from before need them. `hive encryption forget NAME` removes one.");
+                "Older keys are kept: history, snapshots and archives from before need them. `hive encryption forget NAME` removes one.");
             return 0;
         }));
         return command;
@@ -94,7 +94,8 @@ internal static class EncryptionCommands
     {
         var name = new Argument<string>("name") { Description = "Name of the key, as `hive encryption status` shows it" };
         var command = new Command("forget",
-            "Remove an old key from every queen. Secrets in history, backups and archives that need it cannot be read any more") { name };
+            "Remove an old key from every queen. Secrets in history, snapshots and archives that need it cannot be read any more. "
+            + "Earlier backups of `hive backup` keep their copy of the key") { name };
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
             string key = parsed.GetValue(name) ?? "";

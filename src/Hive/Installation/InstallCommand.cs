@@ -38,7 +38,7 @@ internal static class InstallCommand
     };
     private static readonly Option<string> Prefix = new("--prefix")
     {
-        Description = "Where to install the program",
+        Description = "Where to install the program. A packaged program uses /usr",
         DefaultValueFactory = _ => InstalledFiles.PrefixOf(HiveProgram.Executable),
     };
 

@@ -27,7 +27,7 @@ internal static class UninstallCommand
     };
     private static readonly Option<string> Prefix = new("--prefix")
     {
-        Description = "Where the program was installed",
+        Description = "Where the program was installed. A packaged program uses /usr",
         DefaultValueFactory = _ => InstalledFiles.PrefixOf(HiveProgram.Executable),
     };
 
