@@ -18,7 +18,8 @@ internal static class DiffCommand
 {
     private static readonly Argument<string[]> What = new("what")
     {
-        Description = "TYPE, TYPE NAME... or TYPE/NAME...; default: all objects of the namespace, and with -A all of the cluster",
+        Description = "TYPE, TYPE NAME... or TYPE/NAME...; default: all objects of the namespace, and with -A all of the cluster. "
+            + "Most objects that a controller owns, such as the pods of a Deployment, are left out",
         Arity = ArgumentArity.ZeroOrMore,
     };
     private static readonly Option<string> From = new("--from") { Description = $"The older point: {MomentText.Forms}", Required = true };

@@ -32,7 +32,8 @@ internal static class JoinCommand
     };
     private static readonly Option<string?> Data = new("--data")
     {
-        Description = "Folder for the data of this machine (default: /var/lib/hive as root, else ~/.hive/joined)",
+        Description = "Folder for the data of this machine (default: /var/lib/hive as root, else ~/.hive/joined). "
+            + "With --install, the services always use /var/lib/hive",
     };
     private static readonly Option<string?> Drone = new("--drone")
     {
