@@ -32,4 +32,8 @@ public class RandomNetworkTests
         Assert.True(elections > 0 && committed > 0 && reads > 0,
             $"{elections} elections, {committed} entries, {reads} reads: nothing was tried");
     }
+
+    /// <summary>In this seed, the only voter restarts with a commit index from before it joined, and hears of the removed voter.</summary>
+    [Fact]
+    public void Only_voter_with_a_stale_commit_index_keeps_its_history() => new RandomCluster(seed: 94783907).Run(steps: 6000);
 }

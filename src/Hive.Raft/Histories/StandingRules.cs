@@ -36,7 +36,8 @@ public enum PeerStanding : byte
 internal static class StandingRules
 {
     /// <param name="isAlone">This member is the only voter of its newest membership, and follows no other member.</param>
-    public static PeerStanding Judge(MemberId self, LogSummary own, bool isAlone, MemberId peer, LogSummary theirs)
+    /// <param name="hasLaterMembers">This member's log changes the members after the last entry that it knows to be committed.</param>
+    public static PeerStanding Judge(MemberId self, LogSummary own, bool isAlone, bool hasLaterMembers, MemberId peer, LogSummary theirs)
     {
         if (theirs.Epoch < own.Epoch) return PeerStanding.Outdated;
         if (IsExcluded(self, own, theirs)) return PeerStanding.Excludes;
@@ -49,7 +50,7 @@ internal static class StandingRules
         }
         return own.Members.HasSameMembers(theirs.Members)
             ? JudgeSameMembers(own, theirs, peerLeads)
-            : JudgeOtherMembers(own, isAlone, theirs, peerLeads);
+            : JudgeOtherMembers(own, isAlone, hasLaterMembers, theirs, peerLeads);
     }
 
     private static bool IsExcluded(MemberId self, LogSummary own, LogSummary theirs)
@@ -71,14 +72,15 @@ internal static class StandingRules
     }
 
     /// <summary>The membership that grew from the other one holds, whatever the terms are.</summary>
-    private static PeerStanding JudgeOtherMembers(LogSummary own, bool isAlone, LogSummary theirs, bool peerLeads)
+    private static PeerStanding JudgeOtherMembers(LogSummary own, bool isAlone, bool hasLaterMembers, LogSummary theirs, bool peerLeads)
     {
         bool peerLacksOurMembers = theirs.Lacks(own, own.MembersSince);
         bool weLackItsMembers = own.Lacks(theirs, theirs.MembersSince);
         if (peerLacksOurMembers) return weLackItsMembers ? PeerStanding.Rival : PeerStanding.Outdated;
 
         // An only voter makes each change of the members itself. If it lacks one, it went back, even if it has kept its branch.
-        bool lacksOwnChange = isAlone && theirs.MembersSince > own.MembersSince;
+        // After a restart, its commit index can be old. The peer's change may then be one of those that its summary omits.
+        bool lacksOwnChange = isAlone && !hasLaterMembers && theirs.MembersSince > own.MembersSince;
         bool wentBack = HaveForked(own, theirs) || lacksOwnChange;
         // An only voter that has not gone back has removed this peer.
         if (!wentBack) return isAlone ? PeerStanding.Outdated : PeerStanding.Compatible;

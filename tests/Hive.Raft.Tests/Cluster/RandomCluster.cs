@@ -14,6 +14,7 @@ internal sealed class RandomCluster
     private readonly bool _preVote;
     private readonly bool _checkQuorum;
     private readonly SortedSet<(MemberId, MemberId)> _cut = [];
+    private readonly HashSet<MemberId> _removed = [];
     private TimeSpan _now;
     private ulong _number;
     private bool _healed;
@@ -118,6 +119,7 @@ internal sealed class RandomCluster
             return;
         }
         to.Node.Step(message);
+        Assert.True(to.Node.Core.Histories.ReplacedAfter is null, $"member {message.To} gives up its history, though no member went back");
         if (message is InstallSnapshot && _members[message.From].IsUp)
         {
             _members[message.From].Node.ReportSnapshot(message.To, delivered: true);
@@ -145,8 +147,9 @@ internal sealed class RandomCluster
     private void ChangeMembership(TestMember member)
     {
         if (member.Node.Role != RaftRole.Leader) return;
+        Membership before = member.Node.Membership;
         var steps = new List<MembershipStep>();
-        foreach (var id in Enumerable.Range(1, 6).Select(i => new MemberId((ulong)i)))
+        foreach (var id in ChangeableIds(before))
         {
             int dice = _random.Next(12);
             if (dice == 0) steps.Add(new SetMember(id, MemberKind.Voter, null));
@@ -156,8 +159,20 @@ internal sealed class RandomCluster
         }
         var change = new MembershipChange([.. steps]) { Joint = _random.Next(3) == 0 };
         if (member.Node.ProposeMembership(change).Outcome != ProposeOutcome.Appended) return;
+        _removed.UnionWith(before.Members.Select(one => one.Id).Where(id => steps.Contains(new RemoveMember(id))));
         foreach (var added in member.Node.Membership.Members)
             if (!_members.ContainsKey(added.Id)) Add(added.Id, Membership.Empty);
+    }
+
+    /// <summary>
+    /// The members, and further ids up to six. A removed member takes no more messages, so a machine
+    /// that joins again has a new id, as in the product.
+    /// </summary>
+    private IEnumerable<MemberId> ChangeableIds(Membership membership)
+    {
+        IEnumerable<MemberId> present = membership.Members.Select(member => member.Id);
+        IEnumerable<MemberId> all = Enumerable.Range(1, 6 + _removed.Count).Select(i => new MemberId((ulong)i));
+        return present.Union(all.Except(_removed)).Take(6);
     }
 
     /// <summary>
