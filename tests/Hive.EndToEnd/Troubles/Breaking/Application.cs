@@ -43,6 +43,9 @@ internal sealed class Application(KubernetesClient client, int seed, Pace pace, 
         while (true)
         {
             Change change = changes.Next();
+
+            // Only a trial that awaits Jobs has created the CronJob.
+            if (!pace.AwaitsJobs && $"{change.Target["kind"]}" == "CronJob") continue;
             ApiAnswer answer = await WriteAsync(change);
             if (answer.Ok) return change;
             if (answer.Code is not (400 or 403 or 422)) throw new InvalidOperationException($"{change}: {answer.Message}");
