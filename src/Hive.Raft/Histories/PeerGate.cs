@@ -153,8 +153,8 @@ internal sealed class PeerGate(RaftCore core)
     {
         if (core.Is(RaftMutant.HistoriesAreNotCompared)) return PeerStanding.Compatible;
         if (report.Log.Epoch < Epoch) return PeerStanding.Outdated;
-        bool hasLaterMembers = core.Log.Memberships.SameMembersSince(own.End) > own.Committed;
-        PeerStanding standing = StandingRules.Judge(core.Self, own, IsAlone, hasLaterMembers, report.From, report.Log);
+        bool hasChangeAfterCommit = core.Log.Memberships.SameMembersSince(own.End) > own.Committed;
+        PeerStanding standing = StandingRules.Judge(core.Self, own, IsAlone, hasChangeAfterCommit, report.From, report.Log);
         if (standing == PeerStanding.Replaces && IsAlone && core.Is(RaftMutant.SoleVoterNeverYields)) return PeerStanding.Outdated;
         // A member that rebuilds itself replays old memberships, which say nothing about its place today.
         return standing == PeerStanding.Excludes && !core.IsWhole ? PeerStanding.Compatible : standing;

@@ -32,12 +32,14 @@ public enum PeerStanding : byte
 /// <remarks>
 /// While no member goes back and no epoch begins, committed entries never differ. So the standing is then
 /// never <c>Forked</c>, <c>Rival</c> or <c>Replaces</c>, and <c>Excludes</c> only for a removed member.
+/// The id of a removed member must never be added again.
 /// </remarks>
 internal static class StandingRules
 {
     /// <param name="isAlone">This member is the only voter of its newest membership, and follows no other member.</param>
-    /// <param name="hasLaterMembers">This member's log changes the members after the last entry that it knows to be committed.</param>
-    public static PeerStanding Judge(MemberId self, LogSummary own, bool isAlone, bool hasLaterMembers, MemberId peer, LogSummary theirs)
+    /// <param name="hasChangeAfterCommit">This member's log changes the members after the last entry that it knows to be committed.</param>
+    public static PeerStanding Judge(
+        MemberId self, LogSummary own, bool isAlone, bool hasChangeAfterCommit, MemberId peer, LogSummary theirs)
     {
         if (theirs.Epoch < own.Epoch) return PeerStanding.Outdated;
         if (IsExcluded(self, own, theirs)) return PeerStanding.Excludes;
@@ -50,7 +52,7 @@ internal static class StandingRules
         }
         return own.Members.HasSameMembers(theirs.Members)
             ? JudgeSameMembers(own, theirs, peerLeads)
-            : JudgeOtherMembers(own, isAlone, hasLaterMembers, theirs, peerLeads);
+            : JudgeOtherMembers(own, isAlone, hasChangeAfterCommit, theirs, peerLeads);
     }
 
     private static bool IsExcluded(MemberId self, LogSummary own, LogSummary theirs)
@@ -72,17 +74,18 @@ internal static class StandingRules
     }
 
     /// <summary>The membership that grew from the other one holds, whatever the terms are.</summary>
-    private static PeerStanding JudgeOtherMembers(LogSummary own, bool isAlone, bool hasLaterMembers, LogSummary theirs, bool peerLeads)
+    private static PeerStanding JudgeOtherMembers(
+        LogSummary own, bool isAlone, bool hasChangeAfterCommit, LogSummary theirs, bool peerLeads)
     {
         bool peerLacksOurMembers = theirs.Lacks(own, own.MembersSince);
         bool weLackItsMembers = own.Lacks(theirs, theirs.MembersSince);
         if (peerLacksOurMembers) return weLackItsMembers ? PeerStanding.Rival : PeerStanding.Outdated;
 
         // An only voter makes each change of the members itself. If it lacks one, it went back, even if it has kept its branch.
-        // After a restart, its commit index can be old. The peer's change may then be one of those that its summary omits.
-        bool lacksOwnChange = isAlone && !hasLaterMembers && theirs.MembersSince > own.MembersSince;
+        // After a restart, the commit index can be old. This log may then hold the peer's change after that index.
+        bool lacksOwnChange = isAlone && !hasChangeAfterCommit && theirs.MembersSince > own.MembersSince;
         bool wentBack = HaveForked(own, theirs) || lacksOwnChange;
-        // An only voter that has not gone back has removed this peer.
+        // An only voter has removed this peer, or cannot tell before its next commit. It refuses the peer in both cases.
         if (!wentBack) return isAlone ? PeerStanding.Outdated : PeerStanding.Compatible;
 
         // A peer without a leader may get one at any time. The pods of both leaders would then run together.
