@@ -15,7 +15,8 @@ internal static class NodeKeepCommand
     {
         var name = new Argument<string>("name") { Description = "Name of the node" };
         var address = new Argument<string>("address") { Description = "IP address of the machine that gets the name" };
-        var command = new Command("keep", "Decide between two machines that claim one node. The other one stops its pods")
+        var command = new Command("keep",
+            "Decide between two machines that claim one node. The other one stops its pods. If it reaches no queen, switch it off first")
         {
             name,
             address,
