@@ -40,11 +40,8 @@ internal sealed class VolumeHandover(Facts facts, string from, LostClaim lost)
         if (DemandUnmoved() != new VolumeRecovery(from, node, lost.Part)) throw Changed();
 
         string former = string.Join(',', VolumeRecovery.FormerNodesOf(Volume).Except([node]).Union([from]));
-
-        // A copy on a node that has missed the end of the class standby may be newer than the backup, so it must stay.
         return Step.AnnotateUnchanged(Volume,
-            (VolumeMove.To, node), (VolumeMove.Verified, node), (VolumeRecovery.LeftOn, former), (LocalStorage.UsedAnnotation, "true"),
-            (MissedEnds.Annotation, null));
+            (VolumeMove.To, node), (VolumeMove.Verified, node), (VolumeRecovery.LeftOn, former), (LocalStorage.UsedAnnotation, "true"));
     }
 
     public Decision? AwaitSwitch() =>

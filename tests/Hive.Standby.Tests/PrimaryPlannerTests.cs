@@ -415,34 +415,6 @@ public sealed class PrimaryPlannerTests
         Assert.Equal(("b", At(3)), (next.LastFork?.Node, next.LastFork?.Kept));
     }
 
-    [Theory]
-    [InlineData(-1, true, true)]
-    [InlineData(-1, false, true)]
-    [InlineData(0, true, true)]
-    [InlineData(0, false, false)]
-    [InlineData(1, true, false)]
-    public void End_of_the_class_is_awaited_until_the_image_is_gone_or_a_newer_record_is_known(int ahead, bool hasImage, bool isAwaited)
-    {
-        StandbyRecord ended = Well.Next() with { IsEnded = true };
-        ReplicaReport report = Copy() with { Record = ended with { Serial = ended.Serial + ahead }, HasImage = hasImage };
-
-        Assert.Equal(isAwaited, MissedEndRules.IsPending(ended, report));
-    }
-
-    [Fact]
-    public void Former_copy_may_go_only_while_the_own_node_has_its_record_and_its_files()
-    {
-        StandbyRecord ended = Well.Next() with { IsEnded = true };
-        ReplicaReport home = Copy() with { Record = ended, HasImage = false, HasFolder = true };
-
-        Assert.True(MissedEndRules.HasData(ended, home));
-        Assert.False(MissedEndRules.HasData(ended, null));
-        Assert.False(MissedEndRules.HasData(ended, home with { HasFolder = false }));
-        Assert.False(MissedEndRules.HasData(ended, home with { Record = null }));
-        Assert.False(MissedEndRules.HasData(ended, home with { Record = Well }));
-        Assert.False(MissedEndRules.HasData(ended, home with { Record = ended.Next(), HasFolder = false, HasImage = true, IsLost = true }));
-    }
-
     [Fact]
     public void Change_to_local_is_taken_back_if_the_primary_went_back_to_before_it()
     {

@@ -23,9 +23,6 @@ internal static class RestoredObjects
             // A move may have been cancelled or reversed since, and a new volume may have been used.
             StringMap notes = volume.Metadata.Annotations.Without(VolumeMove.Verified).Without(VolumeMove.From)
                 .Without(VolumeRecovery.Annotation);
-
-            // A node that has missed the end of the class standby may have the last copy.
-            notes = notes.Without(MissedEnds.Annotation);
             if (LocalStorage.IsNew(volume)) notes = notes.Without(LocalStorage.UsedAnnotation);
             if (StandbyStorage.RecordOf(volume) is { } standby)
             {

@@ -36,17 +36,6 @@ internal sealed class ReplicaSurvey(IStandbyDrones drones, TimeProvider time)
         }
     }
 
-    /// <summary>Applies <see cref="MissedEndRules.HasData"/> to the volume's own node. Returns null while that is unknown.</summary>
-    public bool? HasData(PersistentVolume volume, StandbyRecord ended)
-    {
-        if (LocalStorage.NodeOf(volume) is not { } home || AnswerOf(home) is not { } answer) return null;
-        ReplicaReport? report = answer.Replicas.GetValueOrDefault(LocalStorage.FolderOf(volume)!);
-
-        // A node reports on each volume of the class, but only after it has looked at the image.
-        bool isUnknown = report is null ? StandbyStorage.Owns(volume) : report.IsBroken;
-        return isUnknown ? null : MissedEndRules.HasData(ended, report);
-    }
-
     public async Task RunAsync(StandbyCluster cluster, CancellationToken cancellation)
     {
         _now = time.GetElapsedTime(0);
@@ -85,29 +74,15 @@ internal sealed class ReplicaSurvey(IStandbyDrones drones, TimeProvider time)
         Peer = _damaged.Contains(order.Folder) ? order.Peer! with { IsDamaged = true } : order.Peer,
     };
 
-    /// <summary>Returns the orders that make a returned node remove its former copies.</summary>
-    private IEnumerable<ReplicaOrder> EndsMissedBy(string node, StandbyCluster cluster)
-    {
-        foreach (PersistentVolume volume in cluster.WithMissedEnds)
-        {
-            if (MissedEnds.Of(volume).GetValueOrDefault(node) is not { } ended) continue;
-            if (StandbyCluster.IsNamedByRecord(volume, node) || HasData(volume, ended) != true) continue;
-            yield return new ReplicaOrder(LocalStorage.FolderOf(volume)!, ended, StandbyCluster.BytesOf(volume)) { AdmitsMounts = true };
-        }
-    }
-
     private async Task AskAsync(DroneAddress drone, StandbyCluster cluster, HashSet<string> idle, CancellationToken cancellation)
     {
         KnownReports known = _known[drone.Node];
         bool IsDue(ReplicaOrder order) => !idle.Contains(order.Folder) && order.Record.Nodes.Contains(drone.Node);
-        IEnumerable<ReplicaOrder> due = cluster.Orders.Where(IsDue).Select(order => OrderFor(drone.Node, order));
-        ReplicaOrder[] orders = [.. due, .. EndsMissedBy(drone.Node, cluster)];
+        ReplicaOrder[] orders = [.. cluster.Orders.Where(IsDue).Select(order => OrderFor(drone.Node, order))];
         if (orders.Length == 0 && !known.IsDue(_now)) return;
 
         // The first answer shows the copies that the records have forgotten, if the cluster went back.
-        // A volume with missed ends needs the report of its own node, also while it has no orders.
-        bool wantsIdleCopies = known.Answer is null || cluster.WithMissedEnds.Any(volume => LocalStorage.NodeOf(volume) == drone.Node);
-        ReplicaAnswer? answer = await drones.TryAskAsync(drone, orders, wantsIdleCopies, cancellation);
+        ReplicaAnswer? answer = await drones.TryAskAsync(drone, orders, wantsIdleCopies: known.Answer is null, cancellation);
         known.Note(orders, idle, answer, _now);
     }
 }

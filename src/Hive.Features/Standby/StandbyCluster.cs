@@ -16,10 +16,7 @@ internal sealed class StandbyCluster(ObjectStorage storage, StoreSnapshot at)
 
     public StoreSnapshot At => at;
 
-    public UsedVolume[] Volumes => field ??= [.. AllVolumes.Select(WithPods).OfType<UsedVolume>()];
-
-    /// <summary>The volumes of any class that have <see cref="MissedEnds"/>.</summary>
-    public PersistentVolume[] WithMissedEnds => field ??= [.. AllVolumes.Where(HasMissedEnds)];
+    public UsedVolume[] Volumes => field ??= [.. storage.Scan<PersistentVolume>(at, "").Select(WithPods).OfType<UsedVolume>()];
 
     public ReplicaOrder[] Orders => field ??= [.. Volumes.Select(OrderOf)];
 
@@ -31,15 +28,8 @@ internal sealed class StandbyCluster(ObjectStorage storage, StoreSnapshot at)
 
     public StandbyPlacement Placement => field ??= new StandbyPlacement(this);
 
-    /// <summary>True if a volume has the class or has <see cref="MissedEnds"/>, or a claim waits for the class.</summary>
-    public bool UsesClass => Volumes.Length > 0 || WithMissedEnds.Length > 0 || storage.Scan<PersistentVolumeClaim>(at, "").Any(IsWaiting);
-
-    private PersistentVolume[] AllVolumes => field ??= [.. storage.Scan<PersistentVolume>(at, "")];
-
-    public static long BytesOf(PersistentVolume volume) => Math.Max(1, VolumeFit.SizeOf(volume.Spec.Capacity));
-
-    public static bool IsNamedByRecord(PersistentVolume volume, string node) =>
-        StandbyStorage.RecordOf(volume)?.Nodes.Contains(node) == true;
+    /// <summary>True if a volume has the class, or a claim waits for one.</summary>
+    public bool UsesClass => Volumes.Length > 0 || storage.Scan<PersistentVolumeClaim>(at, "").Any(IsWaiting);
 
     public bool HasSession(string node) => at.Get(Sessions.Key(node)) is not null;
 
@@ -76,12 +66,6 @@ internal sealed class StandbyCluster(ObjectStorage storage, StoreSnapshot at)
         where volume is not null && !StandbyStorage.Owns(volume)
         select volume.Spec.NodeAffinity?.Required;
 
-    private static bool HasMissedEnds(PersistentVolume volume)
-    {
-        if (!LocalStorage.Owns(volume) || MissedEnds.Of(volume).Count == 0) return false;
-        return LocalStorage.IsFolderName(LocalStorage.FolderOf(volume)!);
-    }
-
     private bool IsWaiting(PersistentVolumeClaim claim)
     {
         if (claim.Spec.VolumeName.Length > 0) return false;
@@ -113,7 +97,8 @@ internal sealed class StandbyCluster(ObjectStorage storage, StoreSnapshot at)
     private ReplicaOrder OrderOf(UsedVolume volume)
     {
         StandbyRecord record = volume.Record;
-        return new ReplicaOrder(volume.Folder, record, BytesOf(volume.Volume), PeerOf(record.Standby))
+        long bytes = Math.Max(1, VolumeFit.SizeOf(volume.Volume.Spec.Capacity));
+        return new ReplicaOrder(volume.Folder, record, bytes, PeerOf(record.Standby))
         {
             CandidatePeer = PeerOf(record.Candidate),
             AdmitsMounts = true,

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Hive.Features.Standby;
 
-/// <summary>The leader's loop for the class <c>standby</c>, in one term. It sleeps while nothing uses the class.</summary>
+/// <summary>The leader's loop for the class <c>standby</c>, in one term. It sleeps while no claim has the class.</summary>
 internal sealed partial class StandbyKeeper
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
@@ -85,7 +85,6 @@ internal sealed partial class StandbyKeeper
 
         _memory.Observe(cluster, _services.Time.GetElapsedTime(0));
         await _survey.RunAsync(cluster, _run.Cancellation);
-        foreach (PersistentVolume volume in cluster.WithMissedEnds) await ForgetSettledEndsAsync(cluster, volume);
         foreach (UsedVolume[] volumes in VolumeUsers.Group(cluster.Volumes))
         {
             VolumeGroup group = _memory.Describe(cluster, volumes, time);
@@ -120,10 +119,7 @@ internal sealed partial class StandbyKeeper
         {
             return Epochs.FromFolder(record with { IsUnconfirmed = false, Serial = record.Serial + StandbyLimits.SerialGap }, node);
         }
-
-        // Do not recall a node with a missed end. Under the current record, it would keep its former copy as kept files.
-        IEnumerable<string> holders = _survey.HoldersOf(volume.Folder).Except(MissedEnds.Of(volume.Volume).Keys);
-        return RestoreRules.Recall(record, holders) ?? rollouts.Complete(record) ?? record;
+        return RestoreRules.Recall(record, _survey.HoldersOf(volume.Folder)) ?? rollouts.Complete(record) ?? record;
     }
 
     private async Task RecordAsync(StandbyCluster cluster, UsedVolume[] volumes, StandbyRecord[] records)
@@ -145,35 +141,7 @@ internal sealed partial class StandbyKeeper
     private async Task MakeLocalAsync(StandbyCluster cluster, UsedVolume[] volumes)
     {
         var writes = new StandbyWrites(_services, cluster);
-        foreach (UsedVolume volume in volumes)
-        {
-            Dictionary<string, StandbyRecord> missed = MissedEnds.Of(volume.Volume);
-            IEnumerable<string> silent = volume.Record.Nodes.Where(node => _survey.ReportOf(node, volume.Folder) is null);
-            foreach (string node in silent) missed[node] = volume.Record;
-            writes.Record(MissedEnds.With(volume.Volume, missed), volume.Record, next: null);
-        }
-        await TryCommitAsync(writes);
-    }
-
-    /// <summary>
-    /// Removes a node from <see cref="MissedEnds"/> once it has removed its copy, has left the cluster, or is
-    /// in the current record. It does the same if the volume's own node lacks the data, and the copy then stays.
-    /// </summary>
-    private async Task ForgetSettledEndsAsync(StandbyCluster cluster, PersistentVolume volume)
-    {
-        bool IsAwaited(string node, StandbyRecord ended)
-        {
-            if (!cluster.Nodes.ContainsKey(node) || StandbyCluster.IsNamedByRecord(volume, node)) return false;
-            if (_survey.HasData(volume, ended) == false) return false;
-            return MissedEndRules.IsPending(ended, _survey.ReportOf(node, LocalStorage.FolderOf(volume)!));
-        }
-
-        Dictionary<string, StandbyRecord> missed = MissedEnds.Of(volume);
-        Dictionary<string, StandbyRecord> awaited = missed.Where(pair => IsAwaited(pair.Key, pair.Value)).ToDictionary();
-        if (awaited.Count == missed.Count) return;
-
-        var writes = new StandbyWrites(_services, cluster);
-        writes.SetMissedEnds(volume, awaited);
+        foreach (UsedVolume volume in volumes) writes.Record(volume.Volume, volume.Record, next: null);
         await TryCommitAsync(writes);
     }
 

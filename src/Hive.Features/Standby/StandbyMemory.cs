@@ -66,15 +66,12 @@ internal sealed class StandbyMemory(ObjectStorage storage, ReplicaSurvey survey,
 
         bool Suits(Node node) => cluster.Placement.Suits(node, pods) && (meetingNode ?? node.Name) == node.Name;
 
-        // Such a node cannot become the standby until it has removed that copy.
-        HashSet<string> nodesWithFormerCopy = [.. volumes.SelectMany(volume => MissedEnds.Of(volume.Volume).Keys)];
-
         NodeStanding StandingOf(string name) => !cluster.Nodes.TryGetValue(name, out Node? node) ? new(name) : new(name)
         {
             MayWrite = cluster.HasSession(name) || MayWriteInAbsence(node),
             IsShuttingDown = NodeShutdown.IsShownBy(node),
             IsCordoned = node.Spec.Unschedulable,
-            Suits = Suits(node) && !nodesWithFormerCopy.Contains(name),
+            Suits = Suits(node),
             IsOpen = cluster.Placement.IsOpen(node, pods),
             Lack = lacks.GetValueOrDefault(name),
             FreeBytes = survey.AnswerOf(name)?.FreeBytes ?? 0,

@@ -37,8 +37,6 @@ internal sealed class StandbyWrites(StandbyServices services, StandbyCluster clu
         Put(StandbyStorage.With(volume, next));
     }
 
-    public void SetMissedEnds(PersistentVolume volume, Dictionary<string, StandbyRecord> records) => Put(MissedEnds.With(volume, records));
-
     /// <param name="problem">Why the node cannot hold such volumes. Null if it can.</param>
     public void Label(Node node, string? problem)
     {

@@ -124,7 +124,6 @@ public sealed record ReplicaReport
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull, GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(ReplicaOrder[]))]
 [JsonSerializable(typeof(ReplicaAnswer))]
-[JsonSerializable(typeof(Dictionary<string, StandbyRecord>))]
 public sealed partial class StandbyJson : JsonSerializerContext
 {
     public static string Write<T>(T value) => JsonSerializer.Serialize(value, TypeOf<T>());

@@ -24,7 +24,7 @@ public static class PrimaryPlanner
     }
 
     /// <summary>The application does not wait for a node that fails to remove its image.</summary>
-    internal static bool IsRemovingImage(ReplicaReport report) => report.HasImage && !report.IsBroken && report.Problem is null;
+    private static bool IsRemovingImage(ReplicaReport report) => report.HasImage && !report.IsBroken && report.Problem is null;
 
     private static StandbyRecord[]? Decide(VolumeGroup group)
     {

@@ -19,7 +19,7 @@ public static class ObjectContent
     /// <summary>Annotations that describe the files of a volume. The files do not go back, so these do not either.</summary>
     private static readonly string[] MarksOfData =
     [
-        LocalStorage.AwaitingData, LocalStorage.UsedAnnotation, StandbyStorage.Annotation, MissedEnds.Annotation,
+        LocalStorage.AwaitingData, LocalStorage.UsedAnnotation, StandbyStorage.Annotation,
         VolumeMove.To, VolumeMove.Verified, VolumeMove.From, VolumeMove.StoppedPods,
     ];
 

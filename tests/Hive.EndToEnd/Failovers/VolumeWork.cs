@@ -35,34 +35,6 @@ internal static class VolumeWork
         }
     }
 
-    /// <summary>The standby is off while the volume leaves the class. It returns once after the way back, and once before it.</summary>
-    public static async Task ChangeClassWithoutStandbyAsync(StandbyShop shop)
-    {
-        await MissChangeAsync(shop, () => ChangeClassAsync(shop));
-        await shop.SettleAsync();
-        await MissChangeAsync(shop, () => shop.HiveAsync("volume", "class", StandbyShop.Orders, "local"));
-        await shop.SetClassAsync("standby");
-    }
-
-    /// <summary>The standby must remove its former copy when it returns.</summary>
-    private static async Task MissChangeAsync(StandbyShop shop, Func<Task> changeAsync)
-    {
-        Machine away = shop.Standby;
-        string volume = await shop.VolumeOfAsync(StandbyShop.Orders);
-        bool HasImage(string folder) => File.Exists(Path.Combine(folder, "standby", volume, "image"));
-        bool HasCopy() => Directory.EnumerateDirectories(away.Root + away.Disk).Any(HasImage);
-
-        Assert.True(HasCopy());
-        await away.SufferAsync(Trouble.PowerOff, async () =>
-        {
-            await Upkeep.UntilMissedAsync(shop.Owner, away);
-            await changeAsync();
-        });
-        await shop.UntilAsync(shop.Owner.Rack.View.NodesProblemAsync);
-        await shop.UntilAsync(() => Task.FromResult(HasCopy() ? $"{away.Node} still has its former copy" : null));
-        Assert.DoesNotContain("LeftBehind", await shop.HiveAsync("volume", "list"), StringComparison.Ordinal);
-    }
-
     /// <summary>The former standby remembers the end of the class, and then gets the volume as a plain folder.</summary>
     public static async Task ReturnToClassAsync(StandbyShop shop)
     {

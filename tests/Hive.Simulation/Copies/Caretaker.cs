@@ -103,11 +103,16 @@ internal sealed class Caretaker(PodsWorld world, DatabaseOwner owner, OperationL
     /// <summary>Deletes the database for good. In the end, no disk has anything of it.</summary>
     public async Task DeleteAsync()
     {
+        // A node that was off during a change of the class keeps its former image. Hive lists it as left behind.
+        Dictionary<string, long> origins = owner.Volumes
+            .ToDictionary(volume => LocalStorage.FolderOf(volume)!, volume => StandbyStorage.RecordOf(volume)!.Origin);
+        bool IsFormer(string folder, SimImage image) => image.Order?.Record.Origin < origins.GetValueOrDefault(folder);
+
         await owner.UninstallAsync();
         await DemandAsync(() => owner.Volumes is [] && world.Copies!.Deleted is [], "deleted-files-go");
         foreach (SimDrone drone in world.Drones)
         {
-            bool hasFiles = drone.Disk.Claims.Images.ByFolder.Values.Any(image => image.Exists);
+            bool hasFiles = drone.Disk.Claims.Images.ByFolder.Any(pair => pair.Value.Exists && !IsFormer(pair.Key, pair.Value));
             Violation.Unless(!hasFiles, "deleted-files-go", () => $"{drone} still has an image");
         }
     }
