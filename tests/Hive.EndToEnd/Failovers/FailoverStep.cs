@@ -45,6 +45,7 @@ internal sealed record FailoverStep(string Name, int OutageSeconds, int LossSeco
         new("interrupted-undo", 60, 600, InterruptedUndo.RunAsync) { IsUndo = true },
         new("rolling-undo", 30, 0, RollingUndo.RunAsync),
         new("return-to-class", 30, 0, VolumeWork.ReturnToClassAsync),
+        new("change-class-without-standby", 60, 0, VolumeWork.ChangeClassWithoutStandbyAsync),
         new("two-claims", 30, 15, TwoClaims.RunAsync),
         new("restore-node", 30, 15, Restores.RestoreNodeAsync),
         new("restore-cluster", 600, 600, Restores.RestoreClusterAsync),

@@ -39,16 +39,17 @@ internal sealed class OrderAudit(StandbyShop shop)
         Assert.All(lost, visit => Assert.Contains(RowOf(visit), rows, StringComparison.Ordinal));
     }
 
-    /// <summary>The disks are small. Nothing may be left behind.</summary>
+    /// <summary>The disks are small. Nothing may be left behind, except by a node that has missed a change of the class.</summary>
     public async Task RemoveDeletedAsync()
     {
         await shop.InDatabaseAsync("rm -f /data/ballast");
         // The list is not of one moment, so a volume that is just being deleted can look left behind.
-        static bool IsLeftBehind(JsonNode row) => $"{row["state"]}" == "LeftBehind";
+        bool IsFormerCopy(JsonNode row) => shop.FormerCopies.Contains($"{row["volume"]}");
+        bool IsLeftBehind(JsonNode row) => $"{row["state"]}" == "LeftBehind" && !IsFormerCopy(row);
         JsonNode[] rows = await shop.ListVolumesAsync();
         if (rows.Any(IsLeftBehind)) rows = await shop.ListVolumesAsync();
         Assert.DoesNotContain(rows, IsLeftBehind);
-        foreach (JsonNode row in rows.Where(row => $"{row["state"]}" == "Deleted"))
+        foreach (JsonNode row in rows.Where(row => $"{row["state"]}" == "Deleted" || IsFormerCopy(row)))
         {
             await shop.HiveAsync("volume", "remove", $"{row["volume"]}", "--node", $"{row["node"]}", "--yes");
         }

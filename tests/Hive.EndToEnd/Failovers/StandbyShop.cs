@@ -43,6 +43,17 @@ internal sealed class StandbyShop(Owner owner, Visitor visitor, CancellationToke
         return [.. JsonNode.Parse(list.Must().Output)!.AsArray().OfType<JsonNode>()];
     }
 
+    /// <summary>The names under which a node keeps its copy if it has missed a change to the class local.</summary>
+    public HashSet<string> FormerCopies { get; } = [];
+
+    /// <summary>Call it before a change to the class local that a node may miss.</summary>
+    public async Task NoteEndOfClassAsync()
+    {
+        if (await RecordAsync() is not { } record) return;
+        string volume = await VolumeOfAsync(Orders);
+        FormerCopies.Add(Objects.StandbyStorage.KeptFolder(volume, record.Epoch));
+    }
+
     /// <summary>Gives both of the shop's claims this class, unless they have it.</summary>
     public async Task SetClassAsync(string kind)
     {

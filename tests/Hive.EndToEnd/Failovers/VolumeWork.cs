@@ -27,12 +27,36 @@ internal static class VolumeWork
 
     public static async Task ChangeClassAsync(StandbyShop shop)
     {
+        await shop.NoteEndOfClassAsync();
         foreach (string kind in (string[])["local", "standby"])
         {
             await shop.HiveAsync("volume", "class", StandbyShop.Orders, kind);
             Assert.Equal(kind, $"{(await shop.GetAsync("persistentvolumeclaims/orders"))?["spec"]?["storageClassName"]}");
             await shop.UntilServingAsync();
         }
+    }
+
+    /// <summary>The standby is off during both changes of the class. It must keep its copy, and Hive must list it.</summary>
+    public static async Task ChangeClassWithoutStandbyAsync(StandbyShop shop)
+    {
+        Machine away = shop.Standby;
+        string volume = await shop.VolumeOfAsync(StandbyShop.Orders);
+        string kept = Objects.StandbyStorage.KeptFolder(volume, (await shop.UntilProtectedAsync(StandbyShop.Orders)).Epoch);
+        bool HasKeptFolder(string folder) => Directory.Exists(Path.Combine(folder, "claims", kept));
+        bool HasImage(string folder) => File.Exists(Path.Combine(folder, "standby", volume, "image"));
+        bool IsCopiedOut() => Directory.EnumerateDirectories(away.Root + away.Disk).Any(one => HasKeptFolder(one) && !HasImage(one));
+
+        await away.SufferAsync(Trouble.PowerOff, async () =>
+        {
+            await Upkeep.UntilMissedAsync(shop.Owner, away);
+            await ChangeClassAsync(shop);
+            await shop.UntilProtectedAsync(StandbyShop.Orders);
+        });
+        await shop.SettleAsync();
+        await shop.UntilAsync(() => Task.FromResult(IsCopiedOut() ? null : $"{away.Node} has no folder {kept}"));
+
+        var row = Assert.Single(await shop.ListVolumesAsync(), one => $"{one["volume"]}" == kept);
+        Assert.Equal((away.Node, "LeftBehind"), ($"{row["node"]}", $"{row["state"]}"));
     }
 
     /// <summary>The former standby remembers the end of the class, and then gets the volume as a plain folder.</summary>
