@@ -80,7 +80,6 @@ internal static class RuleCatalog
         DisputedNodeRule.Examine,
         NodeRule.Examine,
         NameServerRule.Examine,
-        ServiceRangeRule.Examine,
         UnencryptedNodeRule.Examine,
         FrontDoorRule.Examine,
         IngressAddressRule.Examine,

@@ -22,7 +22,7 @@ public static class RuleNames
         "pod-rejected", "pod-security", "pods-refused", "queen-alarm", "queen-down", "queen-rebuilding",
         "queen-slow-disk", "queen-stalled", "quota", "readiness-gate", "readiness-probe", "receiver-fails",
         "rollout-overlap", "route-fails", "run-hangs", "run-missed", "sandbox", "scaled-to-zero", "scheduling-gate",
-        "second-workload", "selector", "service-range", "shared-host", "snapshot-failed", "stale-settings", "standby-failover",
+        "second-workload", "selector", "shared-host", "snapshot-failed", "stale-settings", "standby-failover",
         "standby-fork", "standby-late", "standby-rollback", "standby-waits", "startup-probe", "static-pod", "store-full",
         "suspended", "target-port", "unknown", "unknown-scheduler", "unsaved-data", "unschedulable", "upgrade-stopped",
         "upgrade-unfinished", "volume-left-behind", "volume-node-removed", "volume-released", "volume-unsuited",

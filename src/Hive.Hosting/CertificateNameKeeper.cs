@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Hive.Api.Storage;
@@ -7,14 +8,16 @@ using Hive.Platform;
 using Hive.Platform.Certificates;
 using Hive.Platform.Loops;
 using Hive.Queen;
+using Hive.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Hive.Hosting;
 
-/// <summary>Keeps the names in a running queen's certificate in step with the cluster's settings.</summary>
+/// <summary>Keeps the names in a running queen's certificate in step with the cluster's settings and the API's Service.</summary>
 internal sealed class CertificateNameKeeper(IQueen queen, ClusterFile cluster, string self, OwnCertificate own, ILogger log)
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
+    private static readonly byte[] ServiceKey = KeySpace.Bytes(ObjectStorage.KeyOf(KindOf<Service>.Definition, "default", "kubernetes"));
 
     private readonly CertificateFolder _folder = ClusterCertificates.FolderOf(cluster);
     private (string[] Names, X509Certificate2 Certificate)? _settled;
@@ -74,9 +77,22 @@ internal sealed class CertificateNameKeeper(IQueen queen, ClusterFile cluster, s
 
     private string[] Wanted()
     {
-        ClusterSettings settings = StoredSettings.Read(queen.Store.Snapshot());
+        StoreSnapshot state = queen.Store.Snapshot();
+        ClusterSettings settings = StoredSettings.Read(state);
         IEnumerable<string> domains = ClusterDomains.Of(settings).Where(domain => domain != ClusterDomains.Usual);
-        return [.. settings.Get(SettingTable.CertificateNames).Union(domains.Select(ClusterCertificates.ApiNameIn))];
+        IEnumerable<string> names = settings.Get(SettingTable.CertificateNames).Union(domains.Select(ClusterCertificates.ApiNameIn));
+        return [.. names.Union(FindFormerServiceAddress(state))];
+    }
+
+    /// <summary>Returns the address at which pods call the API, if it is not that of the present <c>serviceRange</c>.</summary>
+    private string[] FindFormerServiceAddress(StoreSnapshot state)
+    {
+        if (state.Get(ServiceKey) is not { } pair) return [];
+
+        var service = KindOf<Service>.Definition.ReadStored(pair.Value).Value as Service;
+        IPAddress? stored = AddressText.Address(service?.Spec.ClusterIP ?? "");
+        IPAddress ofRange = ServiceRange.Kubernetes(cluster.ServiceRanges.Primary);
+        return stored is null || stored.Equals(ofRange) ? [] : [$"{stored}"];
     }
 
     private void Warn(string problem, string remedy)

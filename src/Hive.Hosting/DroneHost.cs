@@ -81,7 +81,7 @@ internal sealed class DroneHost : IAsyncDisposable
             DroneDaemon drone = await DroneDaemon.StartAsync(options with
             {
                 Network = network.Pods,
-                ClusterDns = network.ClusterDns,
+                ClusterDns = network.FindClusterDns,
                 Obstacle = network.Obstacle,
                 SessionChanged = network.SessionChanged,
                 KnownAddress = network.KnownAddress,

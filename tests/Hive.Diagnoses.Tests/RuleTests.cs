@@ -263,17 +263,4 @@ public sealed class RuleTests
             .Examine(new ClusterView(_world, _world.Now), _world);
         Assert.Contains(told, report.Diagnoses is [var one] ? one.Cause : report.Note, StringComparison.Ordinal);
     }
-
-    [Theory]
-    [InlineData("10.43.0.10", false)]
-    [InlineData("10.96.0.10", true)]
-    public void Service_range_is_a_trouble_if_its_DNS_address_has_changed(string dns, bool isTrouble)
-    {
-        _world.Put("{kind: Namespace, metadata: {name: kube-system}}");
-        _world.Put("{kind: Service, metadata: {name: kube-dns, namespace: kube-system}, spec: {clusterIP: 10.43.0.10}}");
-
-        Report report = Diagnoser.Examine(new ClusterView(_world, _world.Now) { Dns = IPAddress.Parse(dns) }, _world);
-
-        Assert.Equal(isTrouble, report.Diagnoses.Any(diagnosis => diagnosis.Rule == "service-range"));
-    }
 }

@@ -87,9 +87,11 @@ public sealed class PolicyState : IDisposable
     {
         NetworkPolicy[] policies = [.. _storage.Scan<NetworkPolicy>(state, "")];
         _hasPolicies = policies.Length > 0;
-        return _hasPolicies
-            ? new PolicyPlanner(policies, _storage.Scan<Namespace>(state, ""), _storage.Scan<Pod>(state, ""), _dns)
-            : new PolicyPlanner([], [], [], _dns);
+        if (!_hasPolicies) return new PolicyPlanner([], [], [], _dns);
+
+        Service? service = _storage.Find<Service>(state, DnsService.Namespace, DnsService.Name)?.Value;
+        IPAddress[] dns = DnsService.AddressesOf(service, _dns);
+        return new PolicyPlanner(policies, _storage.Scan<Namespace>(state, ""), _storage.Scan<Pod>(state, ""), dns);
     }
 
     /// <param name="pod">As <c>NAMESPACE/NAME</c>.</param>

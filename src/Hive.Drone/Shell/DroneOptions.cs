@@ -65,8 +65,8 @@ public sealed record DroneOptions
     /// <summary>Connects pods with each other. Null: pods use the runtime's own network.</summary>
     public IPodNetwork? Network { get; init; }
 
-    /// <summary>Address of the cluster's DNS server. Null if this node has none.</summary>
-    public IPAddress? ClusterDns { get; init; }
+    /// <summary>Returns the address of the cluster's DNS server, or null if this node has none.</summary>
+    public Func<IPAddress?> ClusterDns { get; init; } = () => null;
 
     /// <summary>
     /// The Services of a namespace as this node's network has heard of them; null: ask the queens. A start of a container needs them for

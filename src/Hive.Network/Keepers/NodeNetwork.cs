@@ -99,10 +99,16 @@ public sealed class NodeNetwork : IAsyncDisposable
     public NodeSight Sight { get; private set; } = NodeSight.Empty;
 
     /// <summary>
-    /// The DNS server address for pods: that of the Service <c>kube-dns</c>. Null if pods cannot
-    /// reach it.
+    /// Returns the DNS server address for pods: that of the Service <c>kube-dns</c>, which outlasts a
+    /// change of the range. Returns null if pods cannot reach it.
     /// </summary>
-    public IPAddress? ClusterDns => _pods is null ? null : ServiceRange.Dns(_options.ServiceRanges.Primary);
+    public IPAddress? FindClusterDns()
+    {
+        if (_pods is null) return null;
+
+        Service? service = _view.Services.Find(DnsService.Namespace, DnsService.Name);
+        return DnsService.AddressesOf(service, ServiceRange.Dns(_options.ServiceRanges.Primary))[0];
+    }
 
     /// <summary>The Services of a namespace as last heard; null before all were heard.</summary>
     public ImmutableArray<Service>? ServicesOf(string space) =>

@@ -17,7 +17,7 @@ internal sealed class ServiceKeeper(NetworkView view, IReadOnlyList<IServiceProx
     : IAsyncDisposable
 {
     /// <summary>The Service that every node answers itself.</summary>
-    private const string DnsService = "kube-system/kube-dns";
+    private const string DnsKey = $"{DnsService.Namespace}/{DnsService.Name}";
 
     /// <summary>The proxy that has the node's address in place of the kernel. It cannot take a port that is in use.</summary>
     private readonly UserspaceServiceProxy? _userspace = proxies.OfType<UserspaceServiceProxy>().FirstOrDefault(one => one.HasNodeAddress);
@@ -140,10 +140,11 @@ internal sealed class ServiceKeeper(NetworkView view, IReadOnlyList<IServiceProx
 
     private ServiceTable WantedTable(List<Service> services, EndpointSlice[] slices, ImmutableArray<Backend> dns, AddressFamily family)
     {
-        var own = new SortedDictionary<string, ImmutableArray<Backend>>(StringComparer.Ordinal) { [DnsService] = dns };
+        var own = new SortedDictionary<string, ImmutableArray<Backend>>(StringComparer.Ordinal) { [DnsKey] = dns };
         bool isBalancer = view.OwnNode?.Metadata.Labels.ContainsKey(NodeOutline.NoBalancingLabel) == false;
         var reach = new EndpointReach(options.Node, view.ReachableNodes) { IsBalancer = isBalancer, DeadNodes = view.DeadNodes };
         ServiceTable table = ServiceTable.Build(services, slices, reach, own, family);
+        table = DnsRules.AddTo(table, ServiceRange.Dns(options.ServiceRanges.Primary));
         if (pods is not null) table = new Ingresses.CallerRules(options.Node, view.ReachableNodes, family).AddTo(table, view.IngressState);
         return Ingresses.AddressRules.AddTo(table, view.OwnNode, options.Address);
     }

@@ -22,7 +22,7 @@ public sealed class PolicyPlanner
     private readonly ImmutableSortedDictionary<string, StringMap> _namespaces;
     private readonly ImmutableSortedDictionary<string, Pod> _pods;
     private readonly ImmutableSortedDictionary<string, ImmutableSortedDictionary<string, Pod>> _byNode;
-    private readonly IPAddress _dns;
+    private readonly IPAddress[] _dns;
 
     /// <summary>Groups that a node has needed. They are the same for all nodes.</summary>
     private readonly ConcurrentDictionary<string, PeerPods> _groups = new(StringComparer.Ordinal);
@@ -30,8 +30,9 @@ public sealed class PolicyPlanner
     /// <summary>The pods that have an address, by the names of their ports.</summary>
     private ILookup<string, Pod>? _byPortName;
 
-    /// <param name="dns">The address of the cluster's DNS, for rules with address ranges.</param>
-    public PolicyPlanner(IEnumerable<NetworkPolicy> policies, IEnumerable<Namespace> namespaces, IEnumerable<Pod> pods, IPAddress dns)
+    /// <param name="dns">The addresses of the cluster's DNS, for rules with address ranges.</param>
+    public PolicyPlanner(
+        IEnumerable<NetworkPolicy> policies, IEnumerable<Namespace> namespaces, IEnumerable<Pod> pods, params IPAddress[] dns)
     {
         _policies = policies.OrderBy(policy => policy.Metadata.CreationTimestamp).ThenBy(policy => policy.Name, StringComparer.Ordinal)
             .Select(policy => new CompiledPolicy(policy))
@@ -177,7 +178,7 @@ public sealed class PolicyPlanner
         {
             return false;
         }
-        return rule.IsForEverybody || rule.Blocks.Any(block => block.Contains(_dns))
+        return rule.IsForEverybody || rule.Blocks.Any(block => _dns.Any(block.Contains))
             || rule.Selectors.Any(selector => Matches(_namespaces, policy, selector, "kube-system", DnsLabels));
     }
 

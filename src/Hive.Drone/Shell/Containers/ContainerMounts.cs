@@ -15,7 +15,8 @@ namespace Hive.Drone.Shell;
 /// Everything that is mounted in a container: volumes, hosts file, resolv.conf, and the file for
 /// the termination message.
 /// </summary>
-internal sealed class ContainerMounts(VolumeKeeper volumes, SubPathMounts subPaths, IPAddress? clusterDns, Func<ClusterSettings> settings)
+internal sealed class ContainerMounts(
+    VolumeKeeper volumes, SubPathMounts subPaths, Func<IPAddress?> findClusterDns, Func<ClusterSettings> settings)
 {
     private const string HostsPath = "/etc/hosts";
     private const string ResolverPath = "/etc/resolv.conf";
@@ -164,6 +165,7 @@ internal sealed class ContainerMounts(VolumeKeeper volumes, SubPathMounts subPat
     /// </summary>
     private string? ResolverFile(Order.StartContainer order, string domain)
     {
+        IPAddress? clusterDns = findClusterDns();
         if (clusterDns is null && order.Of.Pod.Spec.DnsPolicy != DNSPolicy.None) return null;
         ResolverConfiguration machine = File.Exists(ResolverPath)
             ? ResolverConfiguration.Read(SystemFile.ReadText(ResolverPath))
