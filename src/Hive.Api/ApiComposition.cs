@@ -86,10 +86,11 @@ internal sealed class ApiComposition : IAsyncDisposable
     public void Start() => _loops = Options.Loops.Start(
     [
         .. _server.Loops(),
-        Queen.InEachLeadership("history-branch", new BranchKeeper(Queen, Storage, Store).LeadAsync),
+        Queen.InEachLeadership("history-branch", new BranchKeeper(Queen, Storage, Store, Options.Listen).LeadAsync),
         Queen.WhileLeading("tasks", new TaskDispatcher(Queen, Storage, _server.Dialer, Limits, Time, _server.Log).LeadAsync),
         Queen.WhileLeading("absent-drones", new AbsenceWatch(Queen, Storage, Store, AbsenceWatch.AnswersAsync, Time).LeadAsync),
-        Queen.WhileLeading("successor-calls", (_, run) => new SuccessorCalls(Queen, Storage, _server.Dialer, _server.Log).LeadAsync(run)),
+        Queen.WhileLeading("successor-calls",
+            (_, run) => new SuccessorCalls(Queen, Options.Listen, Storage, _server.Dialer, _server.Log).LeadAsync(run)),
         new("signing-requests", new CertificateIssuer(Queen, Storage, _server.Writer, Options.Signer, Time).RunAsync),
         new("branch-expiry", _branches.RunAsync),
         .. Options.Timeline is { } timeline ? new CrashLines(timeline, Storage, _server.Dialer).Loops : [],

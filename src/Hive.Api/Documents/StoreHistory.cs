@@ -11,7 +11,7 @@ namespace Hive.Api.Documents;
 /// <param name="BaseTicks">The wall time of that revision. Zero if it is not known.</param>
 /// <param name="JumpTo">The revision to which the store jumps because of a rollback. Zero for a leader's first branch.</param>
 /// <param name="Epoch">The value of its <see cref="ClusterEpoch"/>.</param>
-/// <param name="Leader">The value of the leader's <see cref="MemberId"/>. Zero if it is not known.</param>
+/// <param name="Leader">The value of the leader's <see cref="MemberId"/>. Zero if it is not known, or a queen has moved since.</param>
 internal sealed record StoreBranchEntry(ulong Id, long Base, long BaseTicks, ulong Term, long JumpTo = 0, long Epoch = 0, ulong Leader = 0);
 
 /// <summary>The recent branches of the store, oldest first. They are a side record, so writing them makes no revision.</summary>
@@ -23,6 +23,9 @@ internal sealed record StoreHistory(ImmutableArray<StoreBranchEntry> Branches)
     public static readonly StoreHistory Empty = new([]);
 
     public static ReadOnlyMemory<byte> RecordName { get; } = "history/branches"u8.ToArray();
+
+    /// <summary>Where the queens were when the last term began. Null if it is not known.</summary>
+    public QueenPlaces? Places { get; init; }
 
     /// <summary>The version of the side record. Zero if there is none.</summary>
     [JsonIgnore]
@@ -87,6 +90,16 @@ internal sealed record StoreHistory(ImmutableArray<StoreBranchEntry> Branches)
         return new WallTime(next?.BaseTicks ?? 0);
     }
 
+    /// <summary>
+    /// Returns the history with the queens' present addresses. After a move it forgets the former leaders,
+    /// because this may be a copy of the cluster, which must not call the drones of the original.
+    /// </summary>
+    public StoreHistory SeenFrom(QueenPlaces present)
+    {
+        if (!present.HasMovedSince(Places)) return this with { Places = present };
+        return this with { Places = present, Branches = [.. Branches.Select(branch => branch with { Leader = 0 })] };
+    }
+
     /// <summary>Finds the ended branches whose leaders are not among the running members.</summary>
     public GoneLeaderBranch[] FindBranchesOfGoneLeaders(IReadOnlyCollection<MemberId> running)
     {
@@ -106,7 +119,7 @@ internal sealed record StoreHistory(ImmutableArray<StoreBranchEntry> Branches)
         Invariant.Check(id != 0 && after <= at.Revision);
         long start = Math.Max(after.Value, Branches.LastOrDefault()?.Base ?? 0);
         var branch = new StoreBranchEntry(id, start, TimeOf(at, start).Ticks, at.AppliedTerm.Value, jumpTo, epoch.Value, leader.Value);
-        var next = new StoreHistory([.. Branches.TakeLast(KeptBranches - 1), branch]);
+        StoreHistory next = this with { Branches = [.. Branches.TakeLast(KeptBranches - 1), branch] };
         return new SetRecordCommand(RecordName, Version, EndpointJson.Write(next)) { IsEssential = true };
     }
 

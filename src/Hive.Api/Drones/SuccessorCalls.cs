@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Authentication;
 using System.Text;
 using System.Text.Json;
@@ -17,7 +18,8 @@ namespace Hive.Api.Drones;
 /// Tells the drones without a session where the queens are. A drone that was away while its queens were
 /// replaced knows only addresses that no longer answer. There are no calls while all former leaders run.
 /// </summary>
-internal sealed partial class SuccessorCalls(IQueen queen, ObjectStorage storage, DroneDialer dialer, ILogger log)
+/// <param name="api">The address of this queen.</param>
+internal sealed partial class SuccessorCalls(IQueen queen, IPEndPoint api, ObjectStorage storage, DroneDialer dialer, ILogger log)
 {
     private const int CallsAtOnce = 32;
 
@@ -53,7 +55,8 @@ internal sealed partial class SuccessorCalls(IQueen queen, ObjectStorage storage
         // A queen announces itself some time after its start. Until then it would count its own branches as those of another.
         if (!running.ContainsKey(status.Self)) return null;
 
-        GoneLeaderBranch[] branches = StoreHistory.Read(at).FindBranchesOfGoneLeaders(running.Keys);
+        StoreHistory history = StoreHistory.Read(at).SeenFrom(QueenPlaces.Of(status, api));
+        GoneLeaderBranch[] branches = history.FindBranchesOfGoneLeaders(running.Keys);
         return branches.Length == 0 ? null : new SuccessorNews([.. running.Values], branches);
     }
 

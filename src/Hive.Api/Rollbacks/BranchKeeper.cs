@@ -1,3 +1,4 @@
+using System.Net;
 using Hive.Api.Documents;
 using Hive.Api.Storage;
 using Hive.Histories;
@@ -8,7 +9,8 @@ using Hive.Store;
 namespace Hive.Api.Rollbacks;
 
 /// <summary>Begins a branch of the <see cref="StoreHistory"/> in each term that this queen leads.</summary>
-internal sealed class BranchKeeper(IQueen queen, ObjectStorage storage, StoreClient store)
+/// <param name="api">The address of this queen. Null if it has none, as in the simulator.</param>
+internal sealed class BranchKeeper(IQueen queen, ObjectStorage storage, StoreClient store, IPEndPoint? api = null)
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
 
@@ -36,6 +38,7 @@ internal sealed class BranchKeeper(IQueen queen, ObjectStorage storage, StoreCli
             await store.InTerm(term).ProposeAsync(endExpiry, repeatable: true, cancellation);
             return false;
         }
+        if (api is not null) history = history.SeenFrom(QueenPlaces.Of(queen.Status, api));
         SetRecordCommand begin = history.Begin(at, epoch, queen.Status.Self, store.Identifiers.Branch(), firstOfTerm);
         await store.InTerm(term).ProposeAsync(begin, repeatable: true, cancellation);
         return StoreHistory.Read(queen.Store.Snapshot()).HasBranchOf(term);
