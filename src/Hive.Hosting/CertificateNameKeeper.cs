@@ -81,18 +81,18 @@ internal sealed class CertificateNameKeeper(IQueen queen, ClusterFile cluster, s
         ClusterSettings settings = StoredSettings.Read(state);
         IEnumerable<string> domains = ClusterDomains.Of(settings).Where(domain => domain != ClusterDomains.Usual);
         IEnumerable<string> names = settings.Get(SettingTable.CertificateNames).Union(domains.Select(ClusterCertificates.ApiNameIn));
-        return [.. names.Union(FindFormerServiceAddress(state))];
+        return FindFormerServiceAddress(state) is { } former ? [.. names.Union([$"{former}"])] : [.. names];
     }
 
-    /// <summary>Returns the address at which pods call the API, if it is not that of the present <c>serviceRange</c>.</summary>
-    private string[] FindFormerServiceAddress(StoreSnapshot state)
+    /// <summary>Finds the address at which pods call the API. Returns null if it is that of the present <c>serviceRange</c>.</summary>
+    private IPAddress? FindFormerServiceAddress(StoreSnapshot state)
     {
-        if (state.Get(ServiceKey) is not { } pair) return [];
+        if (state.Get(ServiceKey) is not { } pair) return null;
 
         var service = KindOf<Service>.Definition.ReadStored(pair.Value).Value as Service;
         IPAddress? stored = AddressText.Address(service?.Spec.ClusterIP ?? "");
         IPAddress ofRange = ServiceRange.Kubernetes(cluster.ServiceRanges.Primary);
-        return stored is null || stored.Equals(ofRange) ? [] : [$"{stored}"];
+        return ofRange.Equals(stored) ? null : stored;
     }
 
     private void Warn(string problem, string remedy)

@@ -13,7 +13,15 @@ public sealed class MovedServiceRangeTests
 {
     private const string ApiName = "kubernetes.default.svc.cluster.local", Api = "10.43.0.1";
 
-    /// <summary>The pods may ask DNS only at its first address, and call the API.</summary>
+    /// <summary>It asks for the address of DNS, and its name comes before that of <c>kube-dns</c>.</summary>
+    private const string Rival = """
+        apiVersion: v1
+        kind: Service
+        metadata: {name: rival}
+        spec: {externalIPs: [10.43.0.10], ports: [{port: 53, protocol: UDP}]}
+        """;
+
+    /// <summary>The pods may ask DNS only at its first address. The range of ports has that of the queen, and not those of DNS.</summary>
     private const string Policy = """
         apiVersion: networking.k8s.io/v1
         kind: NetworkPolicy
@@ -23,7 +31,7 @@ public sealed class MovedServiceRangeTests
           policyTypes: [Egress]
           egress:
             - to: [{ipBlock: {cidr: 10.43.0.10/32}}]
-            - ports: [{port: 443, endPort: 30000}]
+            - ports: [{port: 16000, endPort: 17000}]
         """;
 
     [Fact]
@@ -35,12 +43,16 @@ public sealed class MovedServiceRangeTests
         List<SitePod> pods = [await cluster.RunPodAsync("first", machine: 1)];
 
         await MoveAsync(cluster, from: "10.43.0.0/16", to: "10.96.0.0/16");
+        await cluster.ApplyAsync(Rival);
         pods.Add(await cluster.RunPodAsync("second", machine: 1));
         await UntilServedAsync(cluster, pods);
 
         await MoveAsync(cluster, from: "10.96.0.0/16", to: "10.97.0.0/16");
         pods.Add(await cluster.RunPodAsync("third", machine: 1));
         await UntilServedAsync(cluster, pods);
+
+        ToolResult loop = await cluster.HiveAsync("config", "set", "dnsForwarders", "10.43.0.10");
+        Assert.Contains("the cluster's own DNS server", loop.Error, StringComparison.Ordinal);
     }
 
     private static async Task MoveAsync(SiteCluster cluster, string from, string to)

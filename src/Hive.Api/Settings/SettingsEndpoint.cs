@@ -74,8 +74,12 @@ public sealed class SettingsEndpoint(
     {
         ClusterSettings after = ClusterDomains.KeepFormer(
             before, changes.Aggregate(before, (settings, change) => settings.With(change.Setting, change.Text)));
+        Service? service = storage.Find<Service>(storage.Local, DnsService.Namespace, DnsService.Name)?.Value;
+        IPAddress[] servers = DnsService.AddressesOf(service, clusterDns);
+        IEnumerable<string> ConflictsOf(ClusterSettings settings) => servers.SelectMany(server => DnsConflicts.Of(settings, server));
+
         // A conflict that was written through the etcd port must not block other changes.
-        return DnsConflicts.Of(after, clusterDns).Except(DnsConflicts.Of(before, clusterDns)).FirstOrDefault() is { } conflict
+        return ConflictsOf(after).Except(ConflictsOf(before)).FirstOrDefault() is { } conflict
             ? StatusErrors.BadRequest(conflict)
             : after;
     }

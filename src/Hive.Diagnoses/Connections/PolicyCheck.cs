@@ -25,7 +25,7 @@ internal sealed class PolicyCheck
         (_budget, _size) = (cluster.Budget, policies.Sum(Cost.Of));
         // The planner cannot be stopped, so its matching of each peer with each pod is paid in advance.
         _budget.Spend(_size * (Cost.Examination + _pods.Count));
-        IPAddress[] servers = DnsService.AddressesOf(cluster.Find<Service>(DnsService.Namespace, DnsService.Name), dns);
+        IPAddress[] servers = DnsService.AddressesOf(cluster.KubeDns, dns);
         _planner = new PolicyPlanner(policies, spaces.Distinct().Select(name => cluster.Find<Namespace>("", name) ?? new Namespace
         {
             Metadata = new ObjectMeta { Name = name, Labels = StringMap.Of(("kubernetes.io/metadata.name", name)) },

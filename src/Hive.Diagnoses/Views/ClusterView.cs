@@ -84,6 +84,9 @@ public sealed class ClusterView(IObjectSource source, DateTimeOffset now)
     internal IngressState IngressState => field ??=
         IngressState.Of(source.Find(KindOf<Service>.Definition, IngressState.Namespace, IngressState.ServiceName) as Service);
 
+    /// <summary>The Service <c>kube-dns</c>. Needs no right, because each pod knows its address.</summary>
+    internal Service? KubeDns => source.Find(KindOf<Service>.Definition, DnsService.Namespace, DnsService.Name) as Service;
+
     internal DerivedIngresses Derived => field ??= new(this, source);
 
     internal KindDefinition? FindGatewayKind(string plural) =>

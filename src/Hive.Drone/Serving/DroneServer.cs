@@ -173,7 +173,9 @@ internal sealed class DroneServer : IAsyncDisposable
             case ["portforward", var ns, var pod]:
                 await WithPodAsync(context, ns, pod,
                 found => _ports.ForwardAsync(context, found)); break;
-            case ["portforward", "dns"]: await AnswerAsync(context, PortEndpoints.ForwardToDnsAsync(context, _options.ClusterDns())); break;
+            case ["portforward", "dns"]:
+                await AnswerAsync(context, PortEndpoints.ForwardToDnsAsync(context, _options.ClusterDns()));
+                break;
             case ["images"]: await AnswerAsync(context, _node.Images.ServeAsync(context)); break;
             case ["images", "content"]: await AnswerAsync(context, _node.Images.GiveAsync(context)); break;
             case ["volumes", .. var rest]: await AnswerAsync(context, _node.Volumes.ServeAsync(context, context.Request.Method, rest)); break;

@@ -77,7 +77,8 @@ internal sealed class DnsKeeper(NetworkView view, NetworkMembers members, PodNet
 
     private DnsServer? TryStart(IPEndPoint at, LoopRun run)
     {
-        IPAddress clusterAddress = ServiceRange.Dns(options.ServiceRanges.Primary);
+        Service? service = view.Services.Find(DnsService.Namespace, DnsService.Name);
+        IPAddress clusterAddress = DnsService.AddressOf(service, ServiceRange.Dns(options.ServiceRanges.Primary));
         try
         {
             return DnsServer.Start(at, new Upstream(() => Upstream.ServersOfMachine(clusterAddress), options.Clock), options.Log);

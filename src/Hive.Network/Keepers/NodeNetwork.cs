@@ -107,7 +107,7 @@ public sealed class NodeNetwork : IAsyncDisposable
         if (_pods is null) return null;
 
         Service? service = _view.Services.Find(DnsService.Namespace, DnsService.Name);
-        return DnsService.AddressesOf(service, ServiceRange.Dns(_options.ServiceRanges.Primary))[0];
+        return DnsService.AddressOf(service, ServiceRange.Dns(_options.ServiceRanges.Primary));
     }
 
     /// <summary>The Services of a namespace as last heard; null before all were heard.</summary>

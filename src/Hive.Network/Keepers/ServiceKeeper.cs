@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Hive.Network.Nftables;
 using Hive.Network.Pods;
+using Hive.Network.Routes;
 using Hive.Network.Services;
 using Hive.Network.Sharing;
 using Hive.Network.Userspace;
@@ -135,8 +136,17 @@ internal sealed class ServiceKeeper(NetworkView view, IReadOnlyList<IServiceProx
         Node[] nodes = [.. view.Nodes.All()];
         IEnumerable<IPAddress> own = nodes.Where(node => node.Name == options.Node).SelectMany(NodeRange.AddressesOf);
         IEnumerable<IPNetwork> ofPods = NodeRange.Of(nodes).Select(range => range.Pods);
-        return MachineClaims.Of(options, own, nodes.SelectMany(NodeRange.AddressesOf), ofPods) with { Listening = _listening };
+        var claims = MachineClaims.Of(options, own, nodes.SelectMany(NodeRange.AddressesOf), ofPods);
+        return claims with { Listening = _listening, Ranges = [.. claims.Ranges, .. FindAddressesOfFormerRanges()] };
     }
+
+    /// <summary>Services keep their addresses when <c>serviceRange</c> changes, and no other Service may take those.</summary>
+    private IEnumerable<IPNetwork> FindAddressesOfFormerRanges() => view.Services.All()
+        .SelectMany(service => service.Spec.ClusterIPs)
+        .Select(AddressText.Address)
+        .OfType<IPAddress>()
+        .Where(address => !options.ServiceRanges.All.Any(range => range.Contains(address)))
+        .Select(AddressRange.Only);
 
     private ServiceTable WantedTable(List<Service> services, EndpointSlice[] slices, ImmutableArray<Backend> dns, AddressFamily family)
     {

@@ -5,11 +5,11 @@ namespace Hive.Network.Services;
 
 /// <summary>
 /// Serves DNS at its address in the present <c>serviceRange</c>, also if the Service <c>kube-dns</c> has one
-/// of a former range. A new node gives that address to pods until it has heard of the Service.
+/// of a former range. A drone gives that address to pods until it knows the Service.
 /// </summary>
 public static class DnsRules
 {
-    /// <summary>Adds the address to the rules of that Service. A port that a Service already has at this address stays with it.</summary>
+    /// <summary>Adds the address to each rule of <c>kube-dns</c>, unless a Service already has that address and port.</summary>
     public static ServiceTable AddTo(ServiceTable table, IPAddress address)
     {
         if (address.AddressFamily != table.Family) return table;

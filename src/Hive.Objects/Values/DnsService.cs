@@ -7,14 +7,12 @@ public static class DnsService
 {
     public const string Namespace = "kube-system", Name = "kube-dns";
 
-    /// <summary>
-    /// Returns the addresses at which nodes answer, that of the Service first. There are two after
-    /// <c>serviceRange</c> has got another first address, because the Service keeps its own.
-    /// </summary>
-    /// <param name="ofRange">The address for DNS in the present range. Pods get it while the Service is unknown.</param>
-    public static IPAddress[] AddressesOf(Service? service, IPAddress ofRange)
-    {
-        IPAddress? stored = AddressText.Address(service?.Spec.ClusterIP ?? "");
-        return stored is null || stored.Equals(ofRange) ? [ofRange] : [stored, ofRange];
-    }
+    /// <summary>Returns the address that pods get. The Service keeps its own if <c>serviceRange</c> gets another first address.</summary>
+    /// <param name="ofRange">The address for DNS in the present range. It counts while the Service is unknown.</param>
+    public static IPAddress AddressOf(Service? service, IPAddress ofRange) => AddressText.Address(service?.Spec.ClusterIP ?? "") ?? ofRange;
+
+    /// <summary>Returns all addresses at which nodes answer.</summary>
+    /// <inheritdoc cref="AddressOf"/>
+    public static IPAddress[] AddressesOf(Service? service, IPAddress ofRange) =>
+        [.. new[] { AddressOf(service, ofRange), ofRange }.Distinct()];
 }
