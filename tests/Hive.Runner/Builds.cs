@@ -11,7 +11,8 @@ internal sealed class Builds(Request request, Commands commands, Results results
 
     public static readonly string Delays = LibraryOf("delays");
 
-    private const string Native = "the native build", ReleaseScript = "tests/Hive.Releases/release";
+    private const string Native = "the native build", Analyzed = "the build with the analyzers";
+    private const string ReleaseScript = "tests/Hive.Releases/release";
 
     /// <summary>The exit code of <c>tools/checks/check</c> if its program is not installed.</summary>
     private const int NotInstalled = 3;
@@ -21,8 +22,16 @@ internal sealed class Builds(Request request, Commands commands, Results results
 
     private static readonly string[] Build = [.. Collector, "dotnet", "build", "-c", "Release", "-v", "quiet", "-nologo", "-clp:NoSummary"];
 
-    public Task<bool> BuildManagedAsync() =>
-        BuildAsync("the build", [.. Build, "Hive.sln", "-p:HiveNative=false", "--artifacts-path", Managed]);
+    /// <summary>True if the last quick run has left the log of a build with the analyzers. Each run begins without logs.</summary>
+    public static bool WasQuickRunAnalyzed => File.Exists(LogOf(Request.LogsOf(Mode.Quick), Analyzed));
+
+    /// <summary>In CI, the quick run builds with the analyzers, which saves the full run a second compilation of all projects.</summary>
+    public Task<bool> BuildManagedAsync()
+    {
+        string[] command = [.. Build, "Hive.sln", "-p:HiveNative=false", "--artifacts-path", Managed];
+        bool analyzes = Request.IsCi && request.Mode == Mode.Quick;
+        return analyzes ? BuildAsync(Analyzed, [.. command, "-p:RunAnalyzers=true"]) : BuildAsync("the build", command);
+    }
 
     public async Task<bool> BuildNativeAsync()
     {
@@ -38,8 +47,8 @@ internal sealed class Builds(Request request, Commands commands, Results results
             .. Build, "src/Hive", "-p:RunAnalyzers=false", "-p:HiveNativeFolder=Hive.Native", .. commit,
             // In a further node of MSBuild, the compiler would outlive an interrupted run.
             "-m:1",
-            // The code is that of a release. Only the separate file for debuggers is left out.
-            "-p:NativeDebugSymbols=false", "--artifacts-path", Managed,
+            // The code is that of a release, without the file for debuggers. Equal methods are not merged, which would take minutes.
+            "-p:NativeDebugSymbols=false", "-p:IlcFoldIdenticalMethodBodies=false", "--artifacts-path", Managed,
         ]);
     }
 
@@ -87,8 +96,10 @@ internal sealed class Builds(Request request, Commands commands, Results results
     private static string[] CompileCommand(string name) =>
         ["gcc", "-O2", "-Wall", "-Wextra", "-Werror", "-shared", "-fPIC", $"tests/Hive.Runner/{name}.c", "-o", LibraryOf(name)];
 
-    private string LogOf(string name) =>
-        Path.Combine(request.Logs, string.Concat(name.Select(letter => char.IsLetter(letter) ? letter : '-')).Trim('-') + ".log");
+    private string LogOf(string name) => LogOf(request.Logs, name);
+
+    private static string LogOf(string folder, string name) =>
+        Path.Combine(folder, string.Concat(name.Select(letter => char.IsLetter(letter) ? letter : '-')).Trim('-') + ".log");
 
     /// <summary>Returns the variable that preloads <c>huge-pages.c</c>, or none if that does not compile here.</summary>
     private async Task<string[]> PrepareHugePagesAsync()

@@ -40,6 +40,8 @@ internal sealed record Request(Mode Mode, IReadOnlyList<string> Words)
     /// <summary>The most test hosts at once. Null lets the machine's CPUs decide.</summary>
     public int? Hosts { get; private init; }
 
+    public static bool IsCi => Environment.GetEnvironmentVariable("CI") == "true";
+
     public bool IsNative => Mode is Mode.Full or Mode.Rest or Mode.Drawn or Mode.LastRelease;
 
     public bool Draws => Mode is Mode.Rest or Mode.Drawn;

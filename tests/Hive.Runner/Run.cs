@@ -12,8 +12,7 @@ internal sealed class Run(Request request, Commands commands, Results results)
     private readonly Lazy<bool> _isQuickRunCurrent = new(() => GreenMark.IsCurrent(Request.LogsOf(Mode.Quick), "."));
 
     /// <summary>Root can install all that a full run needs, so nothing may be missing then.</summary>
-    public bool IsSkippingAllowed =>
-        Environment.GetEnvironmentVariable("CI") != "true" && !(request.IsNative && Environment.IsPrivilegedProcess);
+    public bool IsSkippingAllowed => !Request.IsCi && !(request.IsNative && Environment.IsPrivilegedProcess);
 
     public async Task ExecuteAsync()
     {
@@ -95,7 +94,8 @@ internal sealed class Run(Request request, Commands commands, Results results)
 
     private async Task CheckSourcesAsync(Task installed)
     {
-        await _builds.AnalyzeAsync();
+        bool isAnalyzed = request.Mode == Mode.Rest && _isQuickRunCurrent.Value && Builds.WasQuickRunAnalyzed;
+        if (!isAnalyzed) await _builds.AnalyzeAsync();
         await installed;
         await _builds.CheckSourcesAsync();
     }

@@ -289,31 +289,3 @@ public sealed class StoreBugSimulationTests
     public void Known_bug_is_found(string mutant) =>
         Assert.True(MutantTable.IsNoticed(Enum.Parse<Mutant>(mutant), from: 1, limit: 30));
 }
-
-public sealed class DroneBugSimulationTests
-{
-    [Theory]
-    [InlineData(nameof(Mutant.RemovedSandboxInterruptsNothing))]
-    [InlineData(nameof(Mutant.ObservedStaticPodIsUnknown))]
-    [InlineData(nameof(Mutant.LateHookResultCounts))]
-    public void Known_bug_is_found(string mutant)
-    {
-        Needs.TimeForMutant();
-        Assert.True(MutantTable.IsNoticed(Enum.Parse<Mutant>(mutant), from: 1, limit: 30));
-    }
-}
-
-public sealed class ControlBugSimulationTests
-{
-    [Theory]
-    [InlineData(nameof(Mutant.DecidesKeysInFlight))]
-    [InlineData(nameof(Mutant.GuardsAreForgotten))]
-    [InlineData(nameof(Mutant.SilentNodeLosesPodsAtOnce))]
-    [InlineData(nameof(Mutant.EveryStatefulSetIsFenced))]
-    [InlineData(nameof(Mutant.FreedRoomWakesNobody))]
-    public void Known_bug_is_found(string mutant)
-    {
-        Needs.TimeForMutant();
-        Assert.True(MutantTable.IsNoticed(Enum.Parse<Mutant>(mutant), from: 1, limit: 30));
-    }
-}

@@ -14,12 +14,11 @@ public sealed class MoveSimulationTests
         }
     }
 
-    [Theory]
+    [Theory, Trait(TestRun.Length, TestRun.Minutes)]
     [InlineData(nameof(Mutant.FirstCallerIsMember))]
     [InlineData(nameof(Mutant.MoveInOneEntry))]
     public void Known_bug_gives_two_histories(string name)
     {
-        Needs.TimeForMutant();
         IEnumerable<string?> broken = Enumerable.Range(1, 60)
             .Select(seed => Run.Execute(new RunOptions((ulong)seed, Enum.Parse<Mutant>(name))).Broken);
 

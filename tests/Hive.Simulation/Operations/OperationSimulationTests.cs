@@ -5,13 +5,21 @@ namespace Hive.Simulation.Operations;
 public sealed class OperationSimulationTests
 {
     [Fact]
-    public void No_seed_breaks_a_promise_about_operations() => RunSeeds(Scenario.Operations, count: 20);
+    public void No_seed_breaks_a_promise_about_operations() => RunSeeds(Scenario.Operations, count: 6);
 
     [Fact]
-    public void No_seed_breaks_a_promise_about_operations_on_standby_claims() => RunSeeds(Scenario.Rollbacks, count: 8);
+    public void No_seed_breaks_a_promise_about_operations_on_standby_claims() => RunSeeds(Scenario.Rollbacks, count: 2);
 
     [Fact]
-    public void No_seed_breaks_a_promise_about_copies() => RunSeeds(Scenario.Copies, count: 12);
+    public void No_seed_breaks_a_promise_about_copies() => RunSeeds(Scenario.Copies, count: 3);
+
+    [Fact, Trait(TestRun.Length, TestRun.Minutes)]
+    public void None_of_many_seeds_breaks_a_promise()
+    {
+        RunSeeds(Scenario.Operations, count: 20);
+        RunSeeds(Scenario.Rollbacks, count: 8);
+        RunSeeds(Scenario.Copies, count: 12);
+    }
 
     [Fact]
     public void Claim_is_not_offered_while_its_pod_also_has_a_local_claim() =>

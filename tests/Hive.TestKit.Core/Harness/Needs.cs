@@ -57,9 +57,6 @@ public static class Needs
         }
     }
 
-    /// <summary>Leaves a slow search for a mutant to the full run.</summary>
-    public static void TimeForMutant() => FullRun("search for slow mutants of the simulator");
-
     /// <param name="because">Continues the words "these tests".</param>
     private static void FullRun(string because)
     {
