@@ -10,7 +10,7 @@ namespace Hive.Api.Documents;
 /// <param name="Addresses">By the member's id and the kind of address.</param>
 internal sealed record QueenPlaces(Dictionary<string, string> Addresses)
 {
-    /// <param name="api">The leader's own address. The membership of an only queen shows its move only some time after its start.</param>
+    /// <param name="api">The leader's own address. It is needed because the membership shows the move of an only queen late.</param>
     public static QueenPlaces Of(QueenStatus leader, IPEndPoint api)
     {
         Dictionary<string, string> addresses = new(StringComparer.Ordinal) { [$"{leader.Self}/api"] = $"{api}" };

@@ -55,6 +55,7 @@ internal sealed partial class SuccessorCalls(IQueen queen, IPEndPoint api, Objec
         // A queen announces itself some time after its start. Until then it would count its own branches as those of another.
         if (!running.ContainsKey(status.Self)) return null;
 
+        // The stored history does not know yet of a move in this term.
         StoreHistory history = StoreHistory.Read(at).SeenFrom(QueenPlaces.Of(status, api));
         GoneLeaderBranch[] branches = history.FindBranchesOfGoneLeaders(running.Keys);
         return branches.Length == 0 ? null : new SuccessorNews([.. running.Values], branches);
