@@ -5,7 +5,7 @@ namespace Hive.Runner;
 
 /// <summary>Runs test projects in hosts side by side, each in namespaces of its own.</summary>
 /// <param name="atOnce">The most hosts that run at one time.</param>
-/// <param name="slots">Each running host holds one. The hosts get them in the order in which they have asked.</param>
+/// <param name="slots">Each running host holds one, or all if it runs alone. The hosts get them in the order in which they have asked.</param>
 internal sealed class Hosts(Request request, Commands commands, Results results, Isolation isolation, int atOnce, SemaphoreSlim slots)
 {
     /// <summary>The folder, among the logs, in which failed classes leave the logs of their clusters.</summary>
@@ -54,7 +54,8 @@ internal sealed class Hosts(Request request, Commands commands, Results results,
         bool canShare = isolation != Isolation.None && request.Mode is not (Mode.Quick or Mode.Chosen);
         IEnumerable<Task<List<TestResult>>> hosts =
             from project in projects
-            from number in Enumerable.Range(1, project.StartsHive && canShare ? atOnce : 1)
+            orderby RunsAlone(project) descending
+            from number in Enumerable.Range(1, project.StartsHive && canShare && !RunsAlone(project) ? atOnce : 1)
             select RunInSlotAsync(project, number, program);
         List<TestResult>[] tests = await Task.WhenAll(hosts);
 
@@ -63,16 +64,23 @@ internal sealed class Hosts(Request request, Commands commands, Results results,
         return [.. tests.SelectMany(ofHost => ofHost)];
     }
 
+    /// <summary>
+    /// A long test of this project runs a whole cluster of the last release's managed program. With one
+    /// host's share of two slow CPUs, compiling that code takes longer than the test waits for a start.
+    /// </summary>
+    private bool RunsAlone(TestProject project) => project.Name == "Hive.Releases" && (request.IsLong || request.Mode == Mode.Drawn);
+
     private async Task<List<TestResult>> RunInSlotAsync(TestProject project, int number, string? program)
     {
-        await slots.WaitAsync();
+        int needed = RunsAlone(project) ? atOnce : 1;
+        for (int taken = 0; taken < needed; taken++) await slots.WaitAsync();
         try
         {
             return await RunAsync(project, number, program);
         }
         finally
         {
-            slots.Release();
+            slots.Release(needed);
         }
     }
 
