@@ -51,6 +51,9 @@ public sealed class MovedServiceRangeTests
         pods.Add(await cluster.RunPodAsync("third", machine: 1));
         await UntilServedAsync(cluster, pods);
 
+        await site.RunAsync(machine: 1, "ip route del default");
+        await cluster.UntilAsync(() => Inside.Resolve(site.Place(1), "10.43.0.10", ApiName) == Api, "the machine reaches DNS");
+
         ToolResult loop = await cluster.HiveAsync("config", "set", "dnsForwarders", "10.43.0.10");
         Assert.Contains("the cluster's own DNS server", loop.Error, StringComparison.Ordinal);
     }
