@@ -178,6 +178,7 @@ internal static class ClusterCertificates
         if (isAuthorityDue) RenewAuthority(folder, now);
 
         using CertificateAuthority authority = folder.LoadAuthorityWithKey(cluster.CertificateLife);
+        KeepAddressesOfFormerRange(cluster, folder);
         string[] names = NamesOfSettings(folder);
         foreach (QueenEntry queen in cluster.Queens)
         {
@@ -195,6 +196,26 @@ internal static class ClusterCertificates
         var admin = new CertificateSubject("hive-admin", CertificateNames.Masters, []);
         bool isAdminRenewed = folder.Ensure(authority, Admin, admin, CertificateUse.Client, now);
         return isAuthorityDue || isAdminRenewed;
+    }
+
+    /// <summary>
+    /// After <c>serviceRange</c> has moved, pods still call the API at its former address. Only the old
+    /// certificates tell that address here, so the names keep each address that a new one would lose.
+    /// </summary>
+    private static void KeepAddressesOfFormerRange(ClusterFile cluster, CertificateFolder folder)
+    {
+        IPAddress ofRange = ServiceRange.Kubernetes(cluster.ServiceRanges.Primary);
+        string[] names = NamesOfSettings(folder);
+        List<string> lost = [];
+        foreach (QueenEntry queen in cluster.Queens.Where(queen => folder.Problem(queen.Name) is null))
+        {
+            using X509Certificate2 present = folder.Load(queen.Name);
+            IPAddress[] named =
+                [.. present.Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(hosts => hosts.EnumerateIPAddresses())];
+            if (named.Contains(ofRange)) continue;
+            lost.AddRange(named.Select(address => $"{address}").Except(QueenSubject(cluster, queen, names).Hosts));
+        }
+        if (lost.Count > 0) folder.WritePrivate(NamesFile, string.Join('\n', names.Union(lost)));
     }
 
     /// <summary>
