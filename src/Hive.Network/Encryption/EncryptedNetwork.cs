@@ -5,6 +5,7 @@ using Hive.Network.Feed;
 using Hive.Network.Kernel;
 using Hive.Network.LoadBalancers;
 using Hive.Network.Routes;
+using Hive.Network.Services;
 using Hive.Objects;
 using Hive.Platform;
 using Hive.Platform.Netlink;
@@ -121,7 +122,8 @@ internal sealed class EncryptedNetwork(NodeNames names, NodeNetworkOptions optio
         IPAddress[] queens = [.. options.Queens().Select(queen => AddressText.Address(queen.IdnHost)).OfType<IPAddress>()];
         // If the machines themselves lie in the pods' range, only the nodes' parts of it can be guarded.
         IEnumerable<IPNetwork> ranges = options.PodRanges.Where(range => !queens.Append(options.Address).Any(range.Contains));
-        return new TunnelPlan(options.Node, nodes, ranges, [.. queens.Select(AddressRange.Only), .. options.ServiceRanges.All])
+        IEnumerable<IPNetwork> ofServices = FormerServiceAddresses.AddTo(options.ServiceRanges, services);
+        return new TunnelPlan(options.Node, nodes, ranges, [.. queens.Select(AddressRange.Only), .. ofServices])
         {
             Balancers = [.. AnnouncementRule.All(services).Select(AddressRange.Only)],
         };

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Hive.Network.Routes;
+using Hive.Network.Services;
 using Hive.Objects;
 using Hive.Platform.Netlink;
 using Microsoft.AspNetCore.Http;
@@ -26,9 +27,10 @@ internal sealed class ExternalServers(bool isLocal)
         IEnumerable<string> ofNodes = nodes.SelectMany(node => node.Status.Addresses.Select(one => one.Address).Concat(node.Spec.PodCIDRs));
         IEnumerable<string> ofBalancers = services.SelectMany(service => service.Status.LoadBalancer.Ingress).Select(entry => entry.Ip);
         IEnumerable<string> ofProxy = state.Addresses.Select(one => one.Address);
+        IEnumerable<IPNetwork> ofServices = FormerServiceAddresses.AddTo(options.ServiceRanges, services);
         return
         [
-            .. options.PodRanges, .. options.ServiceRanges.All, .. options.MemberAddresses.Select(AddressRange.Only),
+            .. options.PodRanges, .. ofServices, .. options.MemberAddresses.Select(AddressRange.Only),
             .. ofNodes.Concat(ofBalancers).Concat(ofProxy).Select(AddressText.AddressOrRange).OfType<IPNetwork>(),
         ];
     }

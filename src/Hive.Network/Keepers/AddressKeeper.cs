@@ -6,6 +6,7 @@ using Hive.Network.Ingresses;
 using Hive.Network.LoadBalancers;
 using Hive.Network.Nftables;
 using Hive.Network.Segment;
+using Hive.Network.Services;
 using Hive.Objects;
 using Hive.Platform.Loops;
 
@@ -93,7 +94,8 @@ internal sealed class AddressKeeper(NetworkView view, SegmentProbe probe, NodeNa
         if (AddressText.Address(text) is not { AddressFamily: AddressFamily.InterNetwork } address) return false;
         if (options.Address.AddressFamily != address.AddressFamily || IPAddress.IsLoopback(options.Address)) return false;
         bool isOfMember = view.Nodes.All().SelectMany(NodeRange.AddressesOf).Concat(options.MemberAddresses).Contains(address);
-        bool isInCluster = options.PodRanges.Concat(options.ServiceRanges.All).Any(range => range.Contains(address));
+        IEnumerable<IPNetwork> ofServices = FormerServiceAddresses.AddTo(options.ServiceRanges, view.Services.All());
+        bool isInCluster = options.PodRanges.Concat(ofServices).Any(range => range.Contains(address));
         return !isOfMember && !isInCluster && _announcer.CanAnswerFor(address);
     }
 

@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Sockets;
 using Hive.Network.Nftables;
 using Hive.Network.Pods;
-using Hive.Network.Routes;
 using Hive.Network.Services;
 using Hive.Network.Sharing;
 using Hive.Network.Userspace;
@@ -141,13 +140,7 @@ internal sealed class ServiceKeeper(NetworkView view, IReadOnlyList<IServiceProx
         return claims with { Listening = _listening, Ranges = [.. claims.Ranges, .. FindAddressesOfFormerRanges()] };
     }
 
-    /// <summary>Services keep their addresses when <c>serviceRange</c> changes, and no other Service may take those.</summary>
-    private IEnumerable<IPNetwork> FindAddressesOfFormerRanges() => view.Services.All()
-        .SelectMany(service => service.Spec.ClusterIPs)
-        .Select(AddressText.Address)
-        .OfType<IPAddress>()
-        .Where(address => !options.ServiceRanges.All.Any(range => range.Contains(address)))
-        .Select(AddressRange.Only);
+    private IEnumerable<IPNetwork> FindAddressesOfFormerRanges() => FormerServiceAddresses.Find(view.Services.All(), options.ServiceRanges);
 
     private ServiceTable WantedTable(List<Service> services, EndpointSlice[] slices, ImmutableArray<Backend> dns, AddressFamily family)
     {
