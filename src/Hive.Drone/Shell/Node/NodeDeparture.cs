@@ -10,7 +10,7 @@ internal sealed class NodeDeparture(DroneLoop loop, NodeKeeper keeper, IQueenLin
     /// <summary>Maximum time to inform the queens, because they may be stopping too.</summary>
     private static readonly TimeSpan AnnouncementTimeout = TimeSpan.FromSeconds(1);
 
-    /// <summary>Maximum time for pods to end when the machine shuts down. systemd gives a service 90 s.</summary>
+    /// <summary>Maximum time for pods to end when the machine shuts down. The drone's unit allows 60 s.</summary>
     private static readonly TimeSpan HaltTimeout = TimeSpan.FromSeconds(45);
 
     /// <summary>Stops all pods, because the machine shuts down. Call it while the loop and the keeper run.</summary>
