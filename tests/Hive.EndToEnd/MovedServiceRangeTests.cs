@@ -54,6 +54,12 @@ public sealed class MovedServiceRangeTests
         await site.RunAsync(machine: 1, "ip route del default");
         await cluster.UntilAsync(() => Inside.Resolve(site.Place(1), "10.43.0.10", ApiName) == Api, "the machine reaches DNS");
 
+        // The machine joins a network that has hosts at the former addresses.
+        await site.RunAsync(machine: 1, "ip link add lan up type veth peer name lan-peer");
+        await site.RunAsync(machine: 1, "ip route add 10.43.0.0/24 dev lan");
+        await cluster.UntilAsync(() => !HasOwnRoute(site.Place(1), Api), $"the machine has no route to {Api} alone");
+        Assert.Contains(" dev lan ", await site.RunAsync(machine: 1, $"ip route get {Api}"), StringComparison.Ordinal);
+
         ToolResult loop = await cluster.HiveAsync("config", "set", "dnsForwarders", "10.43.0.10");
         Assert.Contains("the cluster's own DNS server", loop.Error, StringComparison.Ordinal);
     }
@@ -78,6 +84,13 @@ public sealed class MovedServiceRangeTests
             await cluster.UntilAsync(() => Inside.Resolve(pod.Place, server, ApiName) == Api, $"{pod.Name} gets an answer from {server}");
             await cluster.UntilAsync(() => IsApiCertified(pod), $"{pod.Name} gets a certificate for {Api}");
         }
+    }
+
+    private static bool HasOwnRoute(string place, string address)
+    {
+        uint destination = BitConverter.ToUInt32(IPAddress.Parse(address).GetAddressBytes());
+        string routes = Inside.Run(place, () => File.ReadAllText("/proc/thread-self/net/route"));
+        return routes.Contains($"lo\t{destination:X8}\t", StringComparison.Ordinal);
     }
 
     private static string FindNameServer(SiteCluster cluster, SitePod pod)

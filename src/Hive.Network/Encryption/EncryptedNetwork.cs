@@ -122,7 +122,7 @@ internal sealed class EncryptedNetwork(NodeNames names, NodeNetworkOptions optio
         IPAddress[] queens = [.. options.Queens().Select(queen => AddressText.Address(queen.IdnHost)).OfType<IPAddress>()];
         // If the machines themselves lie in the pods' range, only the nodes' parts of it can be guarded.
         IEnumerable<IPNetwork> ranges = options.PodRanges.Where(range => !queens.Append(options.Address).Any(range.Contains));
-        IEnumerable<IPNetwork> ofServices = FormerServiceAddresses.AddTo(options.ServiceRanges, services);
+        IEnumerable<IPNetwork> ofServices = FormerServiceAddresses.UnionWith(options.ServiceRanges, services);
         return new TunnelPlan(options.Node, nodes, ranges, [.. queens.Select(AddressRange.Only), .. ofServices])
         {
             Balancers = [.. AnnouncementRule.All(services).Select(AddressRange.Only)],

@@ -27,7 +27,7 @@ internal sealed class ExternalServers(bool isLocal)
         IEnumerable<string> ofNodes = nodes.SelectMany(node => node.Status.Addresses.Select(one => one.Address).Concat(node.Spec.PodCIDRs));
         IEnumerable<string> ofBalancers = services.SelectMany(service => service.Status.LoadBalancer.Ingress).Select(entry => entry.Ip);
         IEnumerable<string> ofProxy = state.Addresses.Select(one => one.Address);
-        IEnumerable<IPNetwork> ofServices = FormerServiceAddresses.AddTo(options.ServiceRanges, services);
+        IEnumerable<IPNetwork> ofServices = FormerServiceAddresses.UnionWith(options.ServiceRanges, services);
         return
         [
             .. options.PodRanges, .. ofServices, .. options.MemberAddresses.Select(AddressRange.Only),

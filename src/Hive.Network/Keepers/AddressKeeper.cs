@@ -94,7 +94,7 @@ internal sealed class AddressKeeper(NetworkView view, SegmentProbe probe, NodeNa
         if (AddressText.Address(text) is not { AddressFamily: AddressFamily.InterNetwork } address) return false;
         if (options.Address.AddressFamily != address.AddressFamily || IPAddress.IsLoopback(options.Address)) return false;
         bool isOfMember = view.Nodes.All().SelectMany(NodeRange.AddressesOf).Concat(options.MemberAddresses).Contains(address);
-        IEnumerable<IPNetwork> ofServices = FormerServiceAddresses.AddTo(options.ServiceRanges, view.Services.All());
+        IEnumerable<IPNetwork> ofServices = FormerServiceAddresses.UnionWith(options.ServiceRanges, view.Services.All());
         bool isInCluster = options.PodRanges.Concat(ofServices).Any(range => range.Contains(address));
         return !isOfMember && !isInCluster && _announcer.CanAnswerFor(address);
     }

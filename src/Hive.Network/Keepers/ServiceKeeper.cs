@@ -72,7 +72,7 @@ internal sealed class ServiceKeeper(NetworkView view, IReadOnlyList<IServiceProx
     public async Task<bool> ApplyAsync(ImmutableArray<Backend> dns, LoopRun run)
     {
         await LookAtPortsAsync();
-        pods?.RouteFormerServices([.. FindAddressesOfFormerRanges()]);
+        pods?.SetFormerServiceAddresses([.. FindAddressesOfFormerRanges()]);
         Dictionary<AddressFamily, ServiceTable> tables = Decide(dns);
         bool isDone = true;
         foreach (IServiceProxy proxy in proxies)

@@ -18,7 +18,7 @@ internal static class FormerServiceAddresses
         .Where(address => !present.All.Any(range => range.Contains(address)))
         .Select(AddressRange.Only);
 
-    /// <summary>Returns the present ranges and those addresses.</summary>
-    public static IEnumerable<IPNetwork> AddTo(AddressRanges present, IEnumerable<Service> services) =>
+    /// <summary>Returns the present ranges, and the cluster addresses outside them.</summary>
+    public static IEnumerable<IPNetwork> UnionWith(AddressRanges present, IEnumerable<Service> services) =>
         present.All.Concat(Find(services, present));
 }

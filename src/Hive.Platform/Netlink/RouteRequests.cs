@@ -118,6 +118,21 @@ internal static class RouteRequests
         return found;
     }
 
+    /// <summary>The networks to which other programs have a route in the main table. The default route is not among them.</summary>
+    public static IReadOnlyList<IPNetwork> ListOtherNetworks(NetlinkSocket socket, AddressFamily family)
+    {
+        var found = new List<IPNetwork>();
+        socket.Ask(new NetlinkMessage(GetRoute, Dump, [NumberOf(family), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0]), (_, body) =>
+        {
+            ReadOnlySpan<byte> header = body.Span, attributes = body.Span[12..];
+            ReadOnlySpan<byte> to = NetlinkAttributes.Find(attributes, Destination);
+            if (header[5] == Protocol || header[7] != Unicast || to.Length != BytesOf(family)) return;
+            if (Number(NetlinkAttributes.Find(attributes, TableNumber)) != MainTable) return;
+            found.Add(new IPNetwork(new IPAddress(to), header[1]));
+        });
+        return found;
+    }
+
     /// <summary>Asks the kernel for the route to an address. Null if there is none.</summary>
     public static Reach? Find(NetlinkSocket socket, IPAddress address)
     {
