@@ -199,8 +199,9 @@ internal static class ClusterCertificates
     }
 
     /// <summary>
-    /// After <c>serviceRange</c> has moved, pods still call the API at its former address. Only the old
-    /// certificates tell that address here, so the names keep each address that a new one would lose.
+    /// After <c>serviceRange</c> has moved, pods still call the API at its former address. Only the queens'
+    /// certificates record that address here. So each address that new certificates would lack goes
+    /// into <see cref="NamesFile"/>.
     /// </summary>
     private static void KeepAddressesOfFormerRange(ClusterFile cluster, CertificateFolder folder)
     {

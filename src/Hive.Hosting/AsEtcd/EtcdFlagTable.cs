@@ -42,7 +42,7 @@ internal static class EtcdFlagTable
             "auto-compaction-mode=periodic", "auto-compaction-retention=0"),
         .. Of(Honoured, "RSA or ECDSA. Changed files are read again", "cert-file", "key-file", "peer-cert-file", "peer-key-file",
             "peer-client-cert-file", "peer-client-key-file"),
-        .. Of(Honoured, "the file must contain the root of each chain", "trusted-ca-file", "peer-trusted-ca-file"),
+        .. Of(Honoured, "the file must contain at least one root", "trusted-ca-file", "peer-trusted-ca-file"),
         .. Of(Honoured, "", "client-cert-auth=false", "client-cert-allowed-hostname", "peer-client-cert-auth=false", "peer-cert-allowed-cn",
             "peer-cert-allowed-hostname", "experimental-peer-skip-client-san-verification=false", "auto-tls=false", "peer-auto-tls=false",
             "self-signed-cert-validity=1", "cipher-suites", "tls-min-version=TLS1.2", "tls-max-version"),

@@ -17,7 +17,7 @@ internal static class NodeRestoreCommand
     private static readonly Argument<string> Name = new("node") { Description = "Name of the node. It may have been removed" };
     private static readonly Option<string?> To = new("--to", "--node")
     {
-        Description = "The node that gets the volumes (default: for each workload, one that suits it and has room)",
+        Description = "The node that gets the volumes (default: for each pod, one that suits it and has room)",
     };
     private static readonly Option<bool> Empty = new("--empty") { Description = "Give claims that have no copy an empty volume" };
     private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Only show the copies and their new nodes" };
