@@ -17,6 +17,12 @@ public sealed class BlameTests
 
     private void Crash(string version, string spec, int number = 0) => _world.PodOf("web", version, spec, _world.Crashed(), number);
 
+    private static string TemplateOf(string restart) =>
+        $"template: {{metadata: {{labels: {{app: web}}, annotations: {{restart: {restart}}}}}, spec: {{{Spec("web:1")}}}}}";
+
+    private void Restart(string mark) =>
+        _world.Put($"{{kind: Deployment, metadata: {{name: web}}, spec: {{replicas: 1, {TemplateOf(mark)}}}}}");
+
     /// <summary>Version a has worked for a day.</summary>
     private HiveObject Start()
     {
@@ -52,6 +58,25 @@ public sealed class BlameTests
         _world.Pass(-Ahead);
         Crash("b", Spec("web:2"));
         Assert.Equal("ada changed its image from web:1 to web:2", _world.Later().Since?.Text);
+    }
+
+    [Theory]
+    [InlineData(false, "configmap/settings")]
+    [InlineData(true, "")]
+    public void After_a_clock_was_ahead_a_ConfigMap_is_blamed_unless_a_working_rollout_followed_it(bool hasWorked, string blamed)
+    {
+        const int Ahead = 7200;
+        Start();
+        _world.Pass(Ahead);
+        Configure("fats");
+        if (hasWorked) Restart("first");
+        Restart("second");
+        _world.Pass(-Ahead);
+        string owner = World.Owner("Deployment", "web");
+        _world.Put($"{{kind: ReplicaSet, metadata: {{name: web-b, {owner}}}, spec: {{{TemplateOf("second")}}}}}");
+        Crash("b", Spec("web:1"));
+
+        Assert.Equal(blamed, $"{_world.Later().Undo?.Target}");
     }
 
     [Fact]

@@ -26,6 +26,9 @@ internal sealed class Inquiry(ClusterView cluster, ITimeline timeline, Trouble t
         Read(new TimelineQuery(space, KindOf<T>.Definition.Group, KindOf<T>.Definition.Plural))
             .Where(entry => IsWrite(entry) && cluster.MayRead(KindOf<T>.Definition, space, entry.Subject!.Name));
 
+    /// <summary>True if an entry's time has not come yet. After a leader's clock was ahead, only revisions order the entries.</summary>
+    public bool HasUnknownTime(TimelineEntry entry) => entry.Time > cluster.Now + DiagnosisLimits.Skew;
+
     /// <summary>The newest change of an object that passes a test.</summary>
     public Suspect? Changed(ObjectName name, Func<FieldChange, bool> matters) => Changes(name, matters).FirstOrDefault();
 

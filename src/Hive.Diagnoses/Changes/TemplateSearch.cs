@@ -127,21 +127,40 @@ internal sealed class TemplateSearch
     /// <summary>Finds the change of an object that a container reads when it starts.</summary>
     private Suspect? OfInput(ObjectName input, Func<FieldChange, bool> matters)
     {
-        // A pod that has started since the change and works clears it. One that started before it makes the age irrelevant.
         Suspect[] changes = [.. _inquiry.Changes(input, matters)];
-        Suspect? suspect = changes.FirstOrDefault(one => _proven is { } started
-            ? Time.From(one.Entry.Time) >= started && one.Entry.Time <= _onset + Skew
-            : IsShortlyBefore(one, _onset));
+        Suspect? suspect = changes.FirstOrDefault(ReachedOnlyFailingPods);
         if (suspect is null || ReferenceEquals(suspect, changes[0])) return suspect;
         _repaired = input;
         return null;
     }
 
+    private bool ReachedOnlyFailingPods(Suspect input)
+    {
+        if (_inquiry.HasUnknownTime(input.Entry)) return IsBetweenLastRollouts(input);
+        if (_proven is not { } started) return IsShortlyBefore(input, _onset);
+
+        // A pod that has started since the change and works clears it. One that started before it makes the age irrelevant.
+        return Time.From(input.Entry.Time) >= started && input.Entry.Time <= _onset + Skew;
+    }
+
+    /// <summary>True if older pods still work, and the change came after the last rollout but one and before the last.</summary>
+    private bool IsBetweenLastRollouts(Suspect input)
+    {
+        if (Working is null) return false;
+
+        ObjectName workload = _inquiry.Trouble.Subject;
+        Suspect[] rollouts = [.. _inquiry.Changes(workload, change => Fields.Touches(change, TemplatePath)).Take(2)];
+        if (rollouts.Length == 0) return false;
+
+        Suspect? earlier = rollouts.ElementAtOrDefault(1) ?? _inquiry.Created(workload);
+        bool followsEarlier = earlier is null || input.Entry.Revision > earlier.Entry.Revision;
+        return followsEarlier && input.Entry.Revision < rollouts[0].Entry.Revision;
+    }
+
     /// <summary>True if all failing pods are older than the template. An undo would then take back what may be the repair.</summary>
     private bool IsOutdated() =>
         _inquiry.Trouble is { Workload: not null } trouble && _inquiry.Changed(trouble.Subject, IsOfPods) is { } last
-        // After a clock was ahead, changes have a time that has not come yet. It does not show whether they followed the pods.
-        && last.Entry.Time <= _inquiry.Cluster.Now + Skew
+        && !_inquiry.HasUnknownTime(last.Entry)
         && Time.From(last.Entry.Time - Skew) > trouble.Pods.Max(pod => pod.Metadata.CreationTimestamp);
 
     private bool IsOfPods(FieldChange change) =>
