@@ -67,6 +67,23 @@ public class RebuildTests
         Assert.All(new ulong[] { 1, 2, 3 }, id => Assert.Equal(Precious, cluster.EntryOf(id, 2).Payload.ToArray()));
     }
 
+    [Theory]
+    [InlineData(MemberMemory.Lost)]
+    [InlineData(MemberMemory.Blank)]
+    public void Emptied_member_gets_the_log_of_an_idle_leader_that_has_not_noticed_its_restart(MemberMemory memory)
+    {
+        StillCluster cluster = Committed(3);
+        Wipe(cluster, 2, 3, memory);
+        // All members answer before the first heartbeat arrives, so it proposes no marker.
+        Run(cluster, 30, 2);
+        Assert.Empty(cluster[2].Node.RebuildProgress!.Silent);
+
+        Run(cluster, 100, 1, 2, 3);
+
+        Assert.False(cluster[2].Node.IsRebuilding);
+        Assert.Equal(Precious, cluster.EntryOf(2, 2).Payload.ToArray());
+    }
+
     [Fact]
     public void Emptied_member_waits_for_a_voter_whose_removal_is_not_committed()
     {

@@ -54,6 +54,9 @@ internal sealed class FollowerRole(RaftCore core) : Role(core)
         LogIndex committed = heartbeat.Commit < Core.Log.LastIndex ? heartbeat.Commit : Core.Log.LastIndex;
         if (Core.Rebuild is null && matches) Core.Log.CommitTo(committed);
         if (heartbeat.Round == Heartbeat.NoRound) return;
+        // A member with a floor proposes no marker. An idle leader would send it no entries, unless it learns of the rebuild.
+        // This answer tells it, and acknowledges nothing.
+        if (Core.Rebuild is { Floor: not null }) Accept(heartbeat.From, LogIndex.Zero);
         // An answer without a round confirms nothing. It only tells the leader to send entries.
         Core.Outbox.Send(ConfirmsReads
             ? new HeartbeatResponse(Core.Self, heartbeat.From, Core.Term, heartbeat.Round, Core.Promise.Length)
