@@ -20,6 +20,7 @@ public sealed class WorkloadTests
         using var queen = new QueenClient(cluster, Sample.Queen);
 
         await cluster.StartAllAsync();
+        foreach (string drone in cluster.Drones) await UntilNodeIsBackAsync(cluster, queen, drone);
 
         await Task.WhenAll(MustRunImageAsync(queen), MustContinueProjectAsync(cluster, queen), MustMoveVolumeAsync(cluster, queen));
     }
@@ -58,6 +59,19 @@ public sealed class WorkloadTests
         TestCluster cluster = await Sample.CreateClusterAsync(Tool.Hive, drones: 2);
         await Sample.UnpackAsync(sample, cluster);
         return cluster;
+    }
+
+    /// <summary>
+    /// A sample stores its nodes as Ready. Each node is tainted for a moment when its stored session
+    /// expires, and its drone registers after that. An apply is refused during this moment.
+    /// </summary>
+    private static async Task UntilNodeIsBackAsync(TestCluster cluster, QueenClient queen, string drone)
+    {
+        bool IsRegistered() => cluster.Printed(drone, "log").Contains($"Node {drone} is registered", StringComparison.Ordinal);
+        static bool TakesPods(JsonNode node) => node.IsReady() && node["spec"]?["taints"] is not JsonArray { Count: > 0 };
+
+        await Poll.UntilAsync(IsRegistered, $"{drone} has registered");
+        await queen.UntilAsync($"/api/v1/nodes/{drone}", TakesPods, $"{drone} takes new pods");
     }
 
     /// <summary>The second drone came after the push, so it must fetch the stored image from the first.</summary>
