@@ -54,8 +54,8 @@ internal sealed class FollowerRole(RaftCore core) : Role(core)
         LogIndex committed = heartbeat.Commit < Core.Log.LastIndex ? heartbeat.Commit : Core.Log.LastIndex;
         if (Core.Rebuild is null && matches) Core.Log.CommitTo(committed);
         if (heartbeat.Round == Heartbeat.NoRound) return;
-        // A member with a floor proposes no marker. An idle leader would send it no entries, unless it learns of the rebuild.
-        // This answer tells it, and acknowledges nothing.
+        // A rebuilding member that knows which end its log must reach proposes nothing, so an idle leader would send it no entries.
+        // This answer tells the leader of the rebuild, and acknowledges nothing.
         if (Core.Rebuild is { Floor: not null }) Accept(heartbeat.From, LogIndex.Zero);
         // An answer without a round confirms nothing. It only tells the leader to send entries.
         Core.Outbox.Send(ConfirmsReads
