@@ -23,8 +23,7 @@ internal static class EtcdFlagTable
     public static IReadOnlyList<EtcdFlag> All { get; } =
     [
         .. Of(Honoured, "", "name=default", "config-file", "version=false", "initial-cluster", "initial-cluster-state=new",
-            "initial-cluster-token=etcd-cluster", "advertise-client-urls", "max-concurrent-streams", "auth-token-ttl=300",
-            "log-level=info", WatchProgress),
+            "initial-cluster-token=etcd-cluster", "advertise-client-urls", "auth-token-ttl=300", "log-level=info", WatchProgress),
         .. Of(Honoured, "Hive's files are in its subfolder `hive`", "data-dir"),
         .. Of(Honoured, "`http` and `https`, no Unix sockets", "listen-client-urls=http://localhost:2379", "listen-metrics-urls"),
         .. Of(Honoured, "these addresses and those of `--listen-client-urls` all serve both gRPC and HTTP", "listen-client-http-urls"),
@@ -37,6 +36,7 @@ internal static class EtcdFlagTable
         .. Of(Honoured, "the store's quota in memory, at least 8 MiB. By default it is almost a quarter of the memory",
             "quota-backend-bytes=0"),
         .. Of(Honoured, "at most 16384", "max-txn-ops=128"),
+        .. Of(Honoured, "a value above 100000 counts as 100000, which is also the default", "max-concurrent-streams"),
         .. Of(Honoured, "at most etcd's default", "max-request-bytes=1572864"),
         .. Of(Honoured, "the leader's values count. History is also compacted if it does not fit the quota",
             "auto-compaction-mode=periodic", "auto-compaction-retention=0"),
