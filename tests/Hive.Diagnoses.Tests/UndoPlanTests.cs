@@ -26,6 +26,20 @@ public sealed class UndoPlanTests
     }
 
     [Fact]
+    public void Repair_has_no_age_after_a_clock_was_ahead()
+    {
+        const int Ahead = 7200;
+        _world.Deploy("web", "a",
+            status: $"conditions: [{{type: ReplicaFailure, message: violates PodSecurity, lastTransitionTime: {_world.Stamp}}}]");
+        _world.Pass(Ahead);
+        _world.Put("{kind: Namespace, metadata: {name: shop, labels: {pod-security.kubernetes.io/enforce: restricted}}}");
+        _world.Put("{kind: Namespace, metadata: {name: shop}}");
+        _world.Pass(-Ahead);
+
+        Assert.StartsWith("mended at an unknown time", Assert.Single(_world.Later().Evidence), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Undo_to_another_missing_Secret_is_not_offered()
     {
         static string Reading(string name) => $"containers: [{{name: main, envFrom: [{{secretRef: {{name: {name}}}}}]}}]";

@@ -29,6 +29,10 @@ internal sealed class Inquiry(ClusterView cluster, ITimeline timeline, Trouble t
     /// <summary>True if an entry's time has not come yet. After a leader's clock was ahead, only revisions order the entries.</summary>
     public bool HasUnknownTime(TimelineEntry entry) => entry.Time > cluster.Now + DiagnosisLimits.Skew;
 
+    /// <summary>Says when an entry was written, such as "20 s ago".</summary>
+    public string DescribeAge(TimelineEntry entry) =>
+        HasUnknownTime(entry) ? "at an unknown time" : $"{Words.Span(cluster.Now - entry.Time)} ago";
+
     /// <summary>The newest change of an object that passes a test.</summary>
     public Suspect? Changed(ObjectName name, Func<FieldChange, bool> matters) => Changes(name, matters).FirstOrDefault();
 

@@ -54,11 +54,7 @@ internal sealed class NearbyChanges
         return blame with { Remedy = $"Correct {made}, or delete it: {ShellCommand.Of($"hive delete {Undo.WordsOf(made)}")}" };
     }
 
-    private string Line(Suspect one)
-    {
-        string age = _past.HasUnknownTime(one.Entry) ? "at an unknown time" : $"{Words.Span(_past.Cluster.Now - one.Entry.Time)} ago";
-        return $"nearby, {age}: {ChangeText.Of(one, _past.Trouble.Subject)}";
-    }
+    private string Line(Suspect one) => $"nearby, {_past.DescribeAge(one.Entry)}: {ChangeText.Of(one, _past.Trouble.Subject)}";
 
     /// <summary><see cref="TemplateSearch"/> has judged what failing pods get directly, and knows which pods worked with it.</summary>
     private bool IsCleared(Suspect one)

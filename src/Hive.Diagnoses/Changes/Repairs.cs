@@ -22,9 +22,9 @@ internal static class Repairs
     }
 
     /// <param name="isGone">The objects prove that the cause is gone. Otherwise only the next try can tell.</param>
-    public static Blame Awaited(Blame blame, ClusterView cluster, bool isGone)
+    public static Blame Awaited(Blame blame, Inquiry past, bool isGone)
     {
-        string when = $"{Words.Span(cluster.Now - blame.Since!.Time)} ago, when {blame.Since.Text}";
+        string when = $"{past.DescribeAge(blame.Entry!)}, when {blame.Since!.Text}";
         string state = isGone
             ? $"mended {when}; waits for the next try"
             : $"a change was taken back {when}; the next try shows whether that helps";

@@ -22,7 +22,7 @@ internal static class UndoPlan
         NamespaceView now = cluster.In(trouble.Subject.Namespace);
         bool isRefusal = trouble.Finding.Rule is "quota" or "limit-range" or "pod-security";
         bool isProven = isRefusal ? IsRefused(now, trouble) : IsDecided(trouble) && !AwaitsNewPods(now, trouble, entry.Subject);
-        if (!isProven && Repairs.IsFresh(past, entry)) return Repairs.Awaited(blame, cluster, isGone: isRefusal);
+        if (!isProven && Repairs.IsFresh(past, entry)) return Repairs.Awaited(blame, past, isGone: isRefusal);
         bool isPartlyHidden = past.IsPartlyHidden(entry);
         if (isPartlyHidden) blame = blame with { Evidence = [.. blame.Evidence, PartlyHidden] };
         Change? whole = isPartlyHidden ? null : FindWholeChange(past, blame, entry);
@@ -47,7 +47,7 @@ internal static class UndoPlan
         // The planned state still has the objects that the undo deletes, so the rules cannot judge it.
         bool isJudged = deleted.All(name => HelmRecord.Of(name) is not null);
         bool staysRefused = isJudged && isRefusal && IsRefused(after, trouble);
-        if (staysRefused && !isProven) return Repairs.Awaited(blame, cluster, isGone: true);
+        if (staysRefused && !isProven) return Repairs.Awaited(blame, past, isGone: true);
         ObjectName target = restored.Select(cluster.NameOf).FirstOrDefault(name => name == trouble.Subject) ?? undo.Target;
         string? obstacle = staysRefused ? "its pods would still be refused" : isJudged ? Remaining(now, after, trouble, target) : null;
         obstacle ??= restored.Select(one => ObstacleToStart(after, trouble, one)).OfType<string>().FirstOrDefault();
