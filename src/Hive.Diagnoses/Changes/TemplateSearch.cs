@@ -139,11 +139,11 @@ internal sealed class TemplateSearch
         if (_inquiry.HasUnknownTime(input.Entry)) return IsBetweenLastRollouts(input);
         if (_proven is not { } started) return IsShortlyBefore(input, _onset);
 
-        // A pod that has started since the change and works clears it. One that started before it makes the age irrelevant.
+        // A change is harmless if a working pod has started after it. Otherwise it is a suspect at any age.
         return Time.From(input.Entry.Time) >= started && input.Entry.Time <= _onset + Skew;
     }
 
-    /// <summary>True if older pods still work, and the change came after the last rollout but one and before the last.</summary>
+    /// <summary>True if older pods still work, and the change came between the last two rollouts. The creation counts as one.</summary>
     private bool IsBetweenLastRollouts(Suspect input)
     {
         if (Working is null) return false;

@@ -54,9 +54,9 @@ internal sealed class FollowerRole(RaftCore core) : Role(core)
         LogIndex committed = heartbeat.Commit < Core.Log.LastIndex ? heartbeat.Commit : Core.Log.LastIndex;
         if (Core.Rebuild is null && matches) Core.Log.CommitTo(committed);
         if (heartbeat.Round == Heartbeat.NoRound) return;
-        // A rebuilding member that knows which end its log must reach proposes nothing, so an idle leader would send it no entries.
-        // This answer tells the leader of the rebuild, and acknowledges nothing.
-        if (Core.Rebuild is { Floor: not null }) Accept(heartbeat.From, LogIndex.Zero);
+        // Once all members have answered it, a rebuilding member proposes nothing. An idle leader would then send it no entries.
+        if (Core.Rebuild is { Floor: not null }) ReportRebuild(heartbeat.From);
+
         // An answer without a round confirms nothing. It only tells the leader to send entries.
         Core.Outbox.Send(ConfirmsReads
             ? new HeartbeatResponse(Core.Self, heartbeat.From, Core.Term, heartbeat.Round, Core.Promise.Length)
@@ -98,6 +98,9 @@ internal sealed class FollowerRole(RaftCore core) : Role(core)
 
     private bool CountsFor(MemberId leader) =>
         !Core.IsOutOfQuorums || Core.Rebuild!.IsOnlyPartnerOf(leader) || Core.Is(RaftMutant.RebuildingMemberAcknowledges);
+
+    /// <summary>Tells the leader that this member rebuilds. Each acceptance says so, and this one acknowledges no entry.</summary>
+    private void ReportRebuild(MemberId leader) => Accept(leader, LogIndex.Zero);
 
     private void Accept(MemberId leader, LogIndex index) => Core.Outbox.Send(
         new AppendResponse(Core.Self, leader, Core.Term, index, false, LogIndex.Zero, Term.Zero, Core.Rebuild is not null));
