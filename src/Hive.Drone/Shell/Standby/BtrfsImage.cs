@@ -66,6 +66,7 @@ internal sealed class BtrfsImage(string home)
     {
         Unmount();
         File.Delete(_file);
+        HostCalls.SyncDirectory(Path.GetDirectoryName(_file)!);
     }
 
     /// <summary>Also finishes a growth that a crash has interrupted.</summary>

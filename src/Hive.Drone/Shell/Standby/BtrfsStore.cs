@@ -188,6 +188,10 @@ internal sealed class BtrfsStore : IReplicaStore
             Image.Unmount();
             FileTree.Delete(_home);
             Order = null;
+
+            // The queens forget the volume next, so an image that returns after a power cut would stay forever.
+            string parent = Path.GetDirectoryName(_home)!;
+            if (Directory.Exists(parent)) HostCalls.SyncDirectory(parent);
         });
     }
 
