@@ -67,6 +67,8 @@ internal sealed class ReplicaPair : IReplicaPeers, IDisposable
 
     public BtrfsStore StandbyStore => (BtrfsStore)Standby.Store;
 
+    public ReplicaSite StandbySite => _sites[Record.Standby!];
+
     public static async Task<string> ShellAsync(string folder, string script) =>
         (await BtrfsPrograms.RunAsync("sh", ["-ec", $"cd \"$0\"; {script}", folder], BtrfsPrograms.LongDeadline, default)).Trim();
 

@@ -87,7 +87,10 @@ internal sealed class StandbyVolumes : IStandbyFolders
             ReplicaReport? report = worker.Order is null ? ReportWithoutRecord(worker.Replica.Store) : worker.Replica.Report;
             if (report is null) continue;
             bool isAskedFor = showsIdleCopies || ordered.Contains(name);
-            if (isAskedFor || !report.IsIdle) reports[name] = report;
+
+            // The leader asks for idle copies only once, and a starting drone has no report of its images yet.
+            bool mayBeForgotten = report.HasImage && worker.Order is { IsRemembered: true };
+            if (isAskedFor || mayBeForgotten || !report.IsIdle) reports[name] = report;
         }
         string? lack = await _site.Host.FindLackAsync(cancellation);
         return new ReplicaAnswer(reports, _site.Host.FreeBytes, lack) { Process = _process };
