@@ -129,7 +129,7 @@ public sealed class CopySetTests
         ReplicaPair.ShellAsync(pair.StandbyStore.FilesOf($"{pair.Standby.Report!.Snapshots[^1]}"), script);
 
     /// <summary>Returns the folder of the kept files.</summary>
-    private static async Task<string> FailOverWithLateWriteAsync(ReplicaPair pair)
+    internal static async Task<string> FailOverWithLateWriteAsync(ReplicaPair pair)
     {
         await pair.StartAsync();
         await pair.RunAsync("echo late >late");

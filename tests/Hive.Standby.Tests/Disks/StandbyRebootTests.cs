@@ -39,7 +39,33 @@ public sealed class StandbyRebootTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Removed_image_stays_removed_after_a_power_cut(bool removesVolume)
+    public Task Removed_image_stays_removed_after_a_power_cut(bool removesVolume) => CutPowerAfterAsync(
+        async pair =>
+        {
+            await pair.StartAsync();
+            await pair.Standby.StopSideWorkAsync();
+            if (removesVolume) await pair.Standby.RemoveAsync();
+            else pair.StandbyStore.Image.Remove();
+        },
+        async home => Assert.Empty(await ReplicaPair.ShellAsync(home, "find b/standby -name image")));
+
+    [Fact]
+    public Task Removed_kept_files_stay_removed_after_a_power_cut() => CutPowerAfterAsync(
+        async pair =>
+        {
+            string kept = await CopySetTests.FailOverWithLateWriteAsync(pair);
+            await pair.StandbyStore.DeleteKeptAsync(Path.GetFileName(kept));
+        },
+        async home =>
+        {
+            // Older kernels cannot mount a copy beside its original, so this reads the image without a mount.
+            string subvolumes = await ReplicaPair.ShellAsync(home, "btrfs inspect-internal dump-tree -t root a/standby/*/image");
+            Assert.Contains("ROOT_REF", subvolumes, StringComparison.Ordinal);
+            Assert.DoesNotContain("-kept-", subvolumes, StringComparison.Ordinal);
+        });
+
+    /// <param name="check">Gets the folder of both nodes, as the disk has it after the power cut.</param>
+    private static async Task CutPowerAfterAsync(Func<ReplicaPair, Task> work, Func<string, Task> check)
     {
         Needs.Root();
         Needs.Installed("mkfs.ext4");
@@ -50,16 +76,11 @@ public sealed class StandbyRebootTests
             const string MountDisk = "mkdir live after; truncate -s 1G disk; mkfs.ext4 -q disk; mount -o loop,commit=600 disk live";
             await ReplicaPair.ShellAsync(folder, MountDisk);
             using var pair = new ReplicaPair(Path.Combine(folder, "live"));
-            await pair.StartAsync();
-
-            await pair.Standby.StopSideWorkAsync();
-            if (removesVolume) await pair.Standby.RemoveAsync();
-            else pair.StandbyStore.Image.Remove();
+            await work(pair);
 
             // A copy of the blocks has what the disk would have after a power cut.
             await ReplicaPair.ShellAsync(folder, "cp --sparse=always disk copy; mount -o loop copy after");
-            string images = Path.Combine(folder, "after", Path.GetFileName(pair.Home), "b", "standby");
-            Assert.Empty(Directory.GetFiles(images, "image", SearchOption.AllDirectories));
+            await check(Path.Combine(folder, "after", Path.GetFileName(pair.Home)));
         }
         finally
         {

@@ -49,11 +49,13 @@ internal sealed class KeptSubvolumes(string volume, BtrfsImage image, ClaimFolde
         await image.DeleteAsync(name, cancellation);
     });
 
-    /// <summary>Deletes the subvolume. The caller then removes the link like any folder.</summary>
+    /// <summary>Deletes the subvolume durably. The caller then removes the link like any folder.</summary>
     public Task DeleteAsync(string name) => folders.ExclusivelyAsync(name, async () =>
     {
         if (IsLinked(name) && image.Exists && !image.IsMounted) throw new VolumeException($"the image of {volume} is not mounted");
-        if (Names.Contains(name)) await image.DeleteAsync(name, CancellationToken.None);
+        if (!Names.Contains(name)) return;
+        await image.DeleteAsync(name, CancellationToken.None);
+        await image.SyncAsync(CancellationToken.None);
     });
 
     private string FilesOf(string name) => Path.Combine(image.PathOf(name), volume);
