@@ -62,8 +62,8 @@ public sealed class WorkloadTests
     }
 
     /// <summary>
-    /// A sample stores its nodes as Ready. Each node is tainted for a moment when its stored session
-    /// expires, and its drone registers after that. An apply is refused during this moment.
+    /// A sample stores its nodes as Ready. A node can be tainted for a moment when its stored session
+    /// expires, and its drone registers after that. An apply finds no node during this moment.
     /// </summary>
     private static async Task UntilNodeIsBackAsync(TestCluster cluster, QueenClient queen, string drone)
     {
