@@ -35,7 +35,7 @@ public sealed record ReplicaPeer(string Node, string Host, int Port)
 /// <summary>A drone's answer to its orders.</summary>
 /// <param name="Replicas">
 /// By folder. A volume is missing until the drone has looked at it, and if it is idle and had no order.
-/// An idle image is listed until this process has got an order for it.
+/// But an idle image with a stored order is listed until the drone accepts an order from a leader.
 /// </param>
 /// <param name="Problem">Why the node cannot hold such volumes.</param>
 public sealed record ReplicaAnswer(IReadOnlyDictionary<string, ReplicaReport> Replicas, long FreeBytes, string? Problem = null)

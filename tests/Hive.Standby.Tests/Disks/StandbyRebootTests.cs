@@ -49,12 +49,16 @@ public sealed class StandbyRebootTests
         },
         async home => Assert.Empty(await ReplicaPair.ShellAsync(home, "find b/standby -name image")));
 
-    [Fact]
-    public Task Removed_kept_files_stay_removed_after_a_power_cut() => CutPowerAfterAsync(
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Removed_kept_files_stay_removed_after_a_power_cut(bool wasInterrupted) => CutPowerAfterAsync(
         async pair =>
         {
-            string kept = await CopySetTests.FailOverWithLateWriteAsync(pair);
-            await pair.StandbyStore.DeleteKeptAsync(Path.GetFileName(kept));
+            // The failover makes node a the standby.
+            string kept = Path.GetFileName(await CopySetTests.FailOverWithLateWriteAsync(pair));
+            if (wasInterrupted) await pair.StandbyStore.Image.DeleteAsync(kept, default);
+            await pair.StandbyStore.DeleteKeptAsync(kept);
         },
         async home =>
         {
@@ -72,7 +76,7 @@ public sealed class StandbyRebootTests
         string folder = Directory.CreateTempSubdirectory("hive-power-cut-").FullName;
         try
         {
-            // With this interval, only a sync writes the journal.
+            // With commit=600, only a sync writes the journal during this test.
             const string MountDisk = "mkdir live after; truncate -s 1G disk; mkfs.ext4 -q disk; mount -o loop,commit=600 disk live";
             await ReplicaPair.ShellAsync(folder, MountDisk);
             using var pair = new ReplicaPair(Path.Combine(folder, "live"));

@@ -53,9 +53,10 @@ internal sealed class KeptSubvolumes(string volume, BtrfsImage image, ClaimFolde
     public Task DeleteAsync(string name) => folders.ExclusivelyAsync(name, async () =>
     {
         if (IsLinked(name) && image.Exists && !image.IsMounted) throw new VolumeException($"the image of {volume} is not mounted");
-        if (!Names.Contains(name)) return;
-        await image.DeleteAsync(name, CancellationToken.None);
-        await image.SyncAsync(CancellationToken.None);
+        if (Names.Contains(name)) await image.DeleteAsync(name, CancellationToken.None);
+
+        // Also syncs if the subvolume is gone, because an earlier call may have failed after the deletion.
+        if (image.IsMounted) await image.SyncAsync(CancellationToken.None);
     });
 
     private string FilesOf(string name) => Path.Combine(image.PathOf(name), volume);

@@ -89,8 +89,8 @@ internal sealed class StandbyVolumes : IStandbyFolders
             bool isAskedFor = showsIdleCopies || ordered.Contains(name);
 
             // The leader asks for idle copies only once, and a starting drone has no report of its images yet.
-            bool mayBeForgotten = report.HasImage && worker.Order is { IsRemembered: true };
-            if (isAskedFor || mayBeForgotten || !report.IsIdle) reports[name] = report;
+            bool awaitsFirstOrder = report.HasImage && worker.Order is { IsRemembered: true };
+            if (isAskedFor || awaitsFirstOrder || !report.IsIdle) reports[name] = report;
         }
         string? lack = await _site.Host.FindLackAsync(cancellation);
         return new ReplicaAnswer(reports, _site.Host.FreeBytes, lack) { Process = _process };
