@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Context;
-using Hive.Objects;
 using Hive.Objects.Contracts;
 using Hive.Terminal;
 using Hive.Transfer.Reading;
@@ -52,16 +51,9 @@ internal sealed class MergedLogs(CommandContext context, string space, IReadOnly
         if (resource.Plural == "pods") return (name, "");
         JsonNode? spec = RefusalException.Demand(await context.Client.GetAsync(resource.ObjectPath(space, name), cancellation))["spec"];
         JsonNode? written = spec?["selector"] ?? spec?["jobTemplate"]?["spec"]?["template"]?["metadata"]?["labels"];
-        return SelectorOf(written as JsonObject ?? []) is { Length: > 0 } selector
+        return PodSelector.ToQuery(written) is { } selector
             ? (LogWindow.AllPods, selector)
             : throw new UsageException($"{word} has no selector or labels for pods. The name - means all pods of the namespace");
-    }
-
-    private static string? SelectorOf(JsonObject written)
-    {
-        bool isPlain = !written.ContainsKey("matchLabels") && !written.ContainsKey("matchExpressions");
-        JsonObject whole = isPlain ? new JsonObject { ["matchLabels"] = written.DeepClone() } : written;
-        return LabelQuery.TryCompile(HiveJson.Read<LabelSelector>(HiveJson.WriteNode(whole)).Value, out var query) ? $"{query}" : null;
     }
 
     private bool Print(MergedLogAnswer merged)

@@ -225,9 +225,8 @@ internal static class ObjectCommands
         if (resource.Plural == "pods") return parts[1];
         ApiAnswer owner = await context.Client.GetAsync(resource.ObjectPath(@namespace, parts[1]), cancellation);
         if (!owner.Ok) throw new UsageException(owner.Message);
-        JsonNode? selector = owner.Body?["spec"]?["selector"];
-        var labels = (selector?["matchLabels"] ?? selector) as JsonObject ?? throw new UsageException($"{word} has no selector for pods");
-        string query = string.Join(',', labels.Select(l => $"{l.Key}={l.Value}"));
+        string query = PodSelector.ToQuery(owner.Body?["spec"]?["selector"])
+            ?? throw new UsageException($"{word} has no selector for pods");
         ApiAnswer pods = await context.Client.GetAsync(
             $"/api/v1/namespaces/{@namespace}/pods?labelSelector={Uri.EscapeDataString(query)}", cancellation);
         static bool Stays(JsonNode? pod) => (string?)pod?["status"]?["phase"] == "Running" && pod["metadata"]?["deletionTimestamp"] is null;

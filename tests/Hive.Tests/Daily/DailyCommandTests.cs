@@ -61,6 +61,34 @@ public sealed partial class DailyCommandTests(SmallCluster small) : IClassFixtur
         Assert.Equal($"{old} | <first>\n", (await RunAsync($"logs {old} -p")).Must().Output);
     }
 
+    [Theory]
+    [InlineData("mixed", "matchLabels: {app: mixed},")]
+    [InlineData("expressions", "")]
+    public async Task Logs_of_a_workload_come_from_a_pod_that_its_whole_selector_matches(string name, string matchLabels)
+    {
+        static string Printing(string word) =>
+            $"containers: [{{name: main, image: hive.io/host:1, command: [sh, -c, 'echo {word}; exec sleep 600']}}]";
+        string manifests = $$"""
+            apiVersion: v1
+            kind: Pod
+            metadata: {name: a-{{name}}, labels: {app: {{name}} } }
+            spec: { {{Printing("foreign")}} }
+            ---
+            apiVersion: apps/v1
+            kind: Deployment
+            metadata: {name: {{name}} }
+            spec:
+              selector: { {{matchLabels}} matchExpressions: [{key: tier, operator: In, values: [{{name}}]}] }
+              template:
+                metadata: {labels: {app: {{name}}, tier: {{name}} } }
+                spec: { {{Printing("own")}} }
+            """;
+        (await RunAsync("apply -f - --wait --settle 1s", manifests)).Must();
+        await Client.UntilSaysAsync($"{ClusterApi.Core}/pods/-/log?merged=true&labelSelector=tier%3D{name}", "own");
+
+        Assert.Equal("own\n", (await RunAsync($"logs deploy/{name}")).Must().Output);
+    }
+
     [Fact]
     public async Task A_new_owner_of_a_namespace_gets_no_logs_of_the_former_one()
     {
