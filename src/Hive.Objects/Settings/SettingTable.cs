@@ -35,7 +35,7 @@ public static class SettingTable
 
     public static readonly Setting<bool> SingleWriter = new("singleWriter", "true", "true or false",
         "Whether a Deployment with one replica that writes a local or standby volume ends its old pod before it creates the next one. "
-        + "A Deployment with its own maxSurge is left alone. "
+        + "A Deployment with a maxSurge other than 25% is left alone. "
         + "If false, both can run together, as in Kubernetes. An upgrade keeps the behaviour that a cluster had.", TryFlag);
 
     public static readonly Setting<(int First, int Last)> NodePortRange = new("nodePortRange", "30000-32767",

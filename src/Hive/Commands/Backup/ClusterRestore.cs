@@ -125,7 +125,7 @@ internal static class ClusterRestore
         if (parsed.GetValue(KeepVolumes))
         {
             Console.WriteLine("A volume that was created or moved after the backup is LeftBehind in `hive volume list`. "
-                + "`hive volume restore VOLUME --as CLAIM -n NAMESPACE` gives it a claim.");
+                + "`hive volume restore VOLUME --node NODE --as CLAIM -n NAMESPACE` gives it a claim.");
         }
         File.Delete(mark);
         Console.WriteLine($"The cluster is restored{(isComplete ? "" : ", except for the data of the claims that wait")}. "
