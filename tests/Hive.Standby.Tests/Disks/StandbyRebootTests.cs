@@ -55,7 +55,7 @@ public sealed class StandbyRebootTests
     public Task Removed_kept_files_stay_removed_after_a_power_cut(bool wasInterrupted) => CutPowerAfterAsync(
         async pair =>
         {
-            // The failover makes node a the standby.
+            // The failover makes the node "a" the standby.
             string kept = Path.GetFileName(await CopySetTests.FailOverWithLateWriteAsync(pair));
             if (wasInterrupted) await pair.StandbyStore.Image.DeleteAsync(kept, default);
             await pair.StandbyStore.DeleteKeptAsync(kept);
